@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"hedgehog/cluster/peer"
+	"hedgehog/data/history"
 	"hedgehog/exchange"
 	"hedgehog/exchange/decimal"
 	"hedgehog/exchange/paper"
@@ -90,6 +91,8 @@ type Config struct {
 	KeepTrades time.Duration
 	// HistoryCopies is the number of nodes that should store each collected trade. It should be the same on all nodes.
 	HistoryCopies int
+	// BaseURL is the URL of a mirror of the exchange's archive of past prices; empty: the archive itself.
+	BaseURL string
 	// BackupDir is the directory for backups of the replicated state; empty: none. BackupEvery is the time
 	// between two backups.
 	BackupDir   string
@@ -185,6 +188,9 @@ func (c Config) Validate() error {
 	}
 	if c.KeepTrades != 0 && c.KeepTrades < leastRetention {
 		errs = append(errs, fmt.Errorf("keep trades %s: want 0 (forever) or at least %s", c.KeepTrades, leastRetention))
+	}
+	if err := history.CheckBaseURL(c.BaseURL); err != nil && c.BaseURL != "" {
+		errs = append(errs, fmt.Errorf("base URL %w", err))
 	}
 	for _, s := range c.SimSymbols {
 		if !exchange.ValidSymbolName(s) {

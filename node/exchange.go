@@ -1,6 +1,7 @@
 package node
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -10,6 +11,7 @@ import (
 	"hedgehog/data/history"
 	"hedgehog/exchange"
 	"hedgehog/exchange/paper"
+	"hedgehog/exchange/registry"
 	"hedgehog/exchange/sim"
 	"hedgehog/node/history/imports"
 	"hedgehog/node/member"
@@ -106,9 +108,11 @@ func (c connection) shareLimits(ctx context.Context, m *member.Member) error {
 
 // importsConfig returns the sources of past trades and candles.
 func (n *Node) importsConfig(traits exchange.MarketTraits) imports.Config {
+	archive := cmp.Or(n.config.BaseURL, history.ArchiveURL(traits.Archive), history.Archive)
 	return imports.Config{
-		DataDir: n.config.DataDir, Traits: traits, ArchiveURL: history.ArchiveURL(traits.Archive), UserAgent: n.exchange.Config.UserAgent,
+		DataDir: n.config.DataDir, Traits: traits, ArchiveURL: archive, UserAgent: n.exchange.Config.UserAgent,
 		MaxFile: imports.MaxFile, Unlimited: n.exchange.Generated, Now: n.env.Now,
+		Simulated: n.exchange.Generated || n.exchange.Simulated, BinancePrices: registry.HasBinancePrices(n.exchange.Name),
 		Room: func() int64 { return n.env.RoomForImports(n.config.DataDir) },
 	}
 }

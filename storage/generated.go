@@ -22,7 +22,7 @@ func generatedPrices(a replicated.Account) (prices sim.Prices, ok bool) {
 }
 
 // ImportedUntil returns the time after which a symbol with imports has generated prices. It returns 0 if the symbol has no
-// imports, or if the node does not generate prices.
+// imports, or if the node's exchange is not simulated.
 func (db *DB) ImportedUntil(ctx context.Context, symbol string) (exchange.Micros, error) {
 	state, err := db.Replicated.RiskState(ctx)
 	if err != nil || state.Account.Money != strategy.Simulated {
@@ -45,51 +45,59 @@ func (db *DB) ReplaceGenerated(ctx context.Context, symbol string) (rows int64, 
 	if err != nil {
 		return 0, err
 	}
-	unknown := fmt.Errorf("this data directory has other prices of %s, and %w: import into another --data-dir", symbol, ErrUnknownOrigin)
-	prices, generates := generatedPrices(state.Account)
-	if !generates { // an exchange at a URL can also replay real trades
-		stored, err := db.Market.Extents(ctx, symbol)
-		if err == nil && len(stored) > 0 && len(files) == 0 {
-			err = unknown
-		}
-		return 0, err
-	}
-	h, err := db.surveyHistory(ctx, symbol, prices)
+	h, err := db.surveyHistory(ctx, symbol, state.Account)
 	if err != nil {
 		return 0, err
 	}
 	othersAreImported := h.importedUntil == 0 && len(files) > 0
 	if h.othersUntil > 0 && !othersAreImported {
-		return 0, unknown
+		return 0, fmt.Errorf("this data directory has other prices of %s, and %w: import into another --data-dir", symbol, ErrUnknownOrigin)
 	}
 	return h.separate(ctx)
 }
 
-// SeparateImports does what ReplaceGenerated would have done for the files that were imported before the node generated prices, or by
-// release 0.15 and earlier. A node calls it when it starts.
+// SeparateImports does what ReplaceGenerated would have done for the files that were imported before the node had a simulated
+// exchange, or by release 0.15 and earlier. A node calls it when it starts, and so does a backtest without a node.
 func (db *DB) SeparateImports(ctx context.Context) error {
-	state, err := db.Replicated.RiskState(ctx)
-	prices, generates := generatedPrices(state.Account)
-	if err != nil || !generates {
-		return err
-	}
-	symbols, err := db.Market.ImportedSymbols(ctx)
-	if err != nil {
-		return err
-	}
+	symbols, account, err := db.unseparated(ctx)
 	for _, symbol := range symbols {
-		h, err := db.surveyHistory(ctx, symbol, prices)
-		if err == nil && h.importedUntil == 0 && h.othersUntil > 0 {
+		h, err := db.surveyHistory(ctx, symbol, account)
+		if err == nil && h.othersUntil > 0 {
 			_, err = h.separate(ctx)
 		}
 		if err != nil {
 			return err
 		}
 	}
-	return nil
+	return err
 }
 
-// mixedHistory is the history of a symbol on a node that generates prices.
+// AwaitsSeparation reports whether SeparateImports has work to do.
+func (db *DB) AwaitsSeparation(ctx context.Context) (bool, error) {
+	symbols, _, err := db.unseparated(ctx)
+	return len(symbols) > 0, err
+}
+
+// unseparated returns the symbols whose imports may be mixed with the prices of a simulated exchange, and the account there.
+func (db *DB) unseparated(ctx context.Context) (symbols []string, _ replicated.Account, _ error) {
+	state, err := db.Replicated.RiskState(ctx)
+	if err != nil || state.Account.Money != strategy.Simulated {
+		return nil, state.Account, err
+	}
+	imported, err := db.Market.ImportedSymbols(ctx)
+	for _, symbol := range imported {
+		until, err := db.Market.ImportedUntil(ctx, symbol)
+		if err != nil {
+			return nil, state.Account, err
+		}
+		if until == 0 {
+			symbols = append(symbols, symbol)
+		}
+	}
+	return symbols, state.Account, err
+}
+
+// mixedHistory is the history of a symbol on a node with a simulated exchange.
 type mixedHistory struct {
 	db            *market.DB
 	symbol        string
@@ -98,9 +106,10 @@ type mixedHistory struct {
 	othersUntil   exchange.Micros // the end of the later rows that are not generated; 0: there are none
 }
 
-func (db *DB) surveyHistory(ctx context.Context, symbol string, prices sim.Prices) (h mixedHistory, err error) {
+func (db *DB) surveyHistory(ctx context.Context, symbol string, a replicated.Account) (h mixedHistory, err error) {
 	h = mixedHistory{db: db.Market, symbol: symbol, generated: nothingGenerated{}}
-	if recognizer, err := sim.NewRecognizer(symbol, prices); err == nil {
+	prices, generates := generatedPrices(a) // an exchange at a URL can also replay real trades
+	if recognizer, err := sim.NewRecognizer(symbol, prices); err == nil && generates {
 		h.generated = recognizer
 	}
 	h.importedUntil, err = db.Market.ImportedUntil(ctx, symbol)
@@ -120,7 +129,7 @@ func (h mixedHistory) separate(ctx context.Context) (rows int64, err error) {
 	return rows, h.db.SetImportedUntil(ctx, h.symbol, max(h.othersUntil, 1))
 }
 
-// nothingGenerated is the market.Generated of a symbol that no node can generate.
+// nothingGenerated is the market.Generated of a symbol that the node does not generate itself.
 type nothingGenerated struct{}
 
 func (nothingGenerated) IsTrade(exchange.Trade) bool             { return false }

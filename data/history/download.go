@@ -100,9 +100,9 @@ func (c DownloadConfig) Validate() error {
 	if err := c.series().validate(); err != nil {
 		return err
 	}
-	switch address, err := url.Parse(c.BaseURL); {
-	case err != nil || address.Host == "" || address.User != nil || address.RawQuery != "" || address.Scheme != "http" && address.Scheme != "https":
-		return fmt.Errorf("config field BaseURL %q: want an address like %s", exchange.RedactURL(c.BaseURL), Archive)
+	switch err := CheckBaseURL(c.BaseURL); {
+	case err != nil:
+		return fmt.Errorf("config field BaseURL %w", err)
 	case ArchiveURL(c.Archive) == "":
 		return fmt.Errorf("config field Archive %q: want a known archive", c.Archive)
 	case c.From.Time().Before(ArchiveStart):
@@ -117,23 +117,33 @@ func (c DownloadConfig) Validate() error {
 	return nil
 }
 
+// CheckBaseURL returns an error unless a URL can be that of an archive. The error begins with the URL.
+func CheckBaseURL(baseURL string) error {
+	address, err := url.Parse(baseURL)
+	if err != nil || address.Host == "" || address.User != nil || address.RawQuery != "" || address.Scheme != "http" && address.Scheme != "https" {
+		return fmt.Errorf("%q: want an address like %s", exchange.RedactURL(baseURL), Archive)
+	}
+	return nil
+}
+
 // ForBasket returns the configuration for many symbols of which a basket chooses. Daily candles begin 30 days earlier,
 // for the first choice.
 func (c DownloadConfig) ForBasket() DownloadConfig {
 	if c.Minutes == 24*60 {
 		c.From -= 30 * exchange.Day
 	}
-	return c.InWholeMonths()
+	c.From, c.To = WholeMonths(c.From, c.To, c.Now())
+	return c
 }
 
-// InWholeMonths returns the configuration with its period grown to whole months, since a month is one dump instead of thirty.
-func (c DownloadConfig) InWholeMonths() DownloadConfig {
-	from, last := c.From.Time(), (c.To - 1).Time()
-	c.From = max(exchange.MicrosOf(midnight(from).AddDate(0, 0, 1-from.Day())), exchange.MicrosOf(ArchiveStart))
-	if end := midnight(last).AddDate(0, 0, 1-last.Day()).AddDate(0, 1, 0); end.Before(c.Now()) {
-		c.To = exchange.MicrosOf(end)
+// WholeMonths returns a period grown to whole past months, since a month is one dump instead of thirty.
+func WholeMonths(from, to exchange.Micros, now time.Time) (exchange.Micros, exchange.Micros) {
+	first, last := from.Time(), (to - 1).Time()
+	from = max(exchange.MicrosOf(midnight(first).AddDate(0, 0, 1-first.Day())), exchange.MicrosOf(ArchiveStart))
+	if end := midnight(last).AddDate(0, 0, 1-last.Day()).AddDate(0, 1, 0); end.Before(now) {
+		to = exchange.MicrosOf(end)
 	}
-	return c
+	return from, to
 }
 
 func (c DownloadConfig) series() series { return series{c.Symbol, c.Kind, c.Minutes} }

@@ -34,8 +34,13 @@ func CheckArchive(ctx context.Context, cfg DownloadConfig, timeout time.Duration
 // dumpSuffix matches what follows the symbol in the name under which a downloaded dump is recorded.
 var dumpSuffix = regexp.MustCompile(`^-(trades|aggTrades|\d+[mhd])-\d{4}-\d\d(-\d\d)?\.zip($|: )`)
 
-// IsDownloaded reports whether an import of a symbol that is recorded under a name is a dump of the archive.
-func IsDownloaded(symbol, name string) bool {
-	rest, ok := strings.CutPrefix(name, symbol)
-	return ok && dumpSuffix.MatchString(rest)
+// AreDownloaded reports whether all imports of a symbol, which are recorded under the names, are dumps of the archive.
+func AreDownloaded(symbol string, names []string) bool {
+	for _, name := range names {
+		rest, ok := strings.CutPrefix(name, symbol)
+		if !ok || !dumpSuffix.MatchString(rest) {
+			return false
+		}
+	}
+	return true
 }

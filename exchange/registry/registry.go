@@ -186,6 +186,12 @@ func PriceSource(name string) string {
 	}
 }
 
+// HasBinancePrices reports whether an exchange has the trades of Binance's spot market or futures.
+func HasBinancePrices(name string) bool {
+	source := PriceSource(name)
+	return source == "binance" || source == "binance-futures"
+}
+
 // At returns the exchange at a URL, which has the API of Binance, such as a simulated exchange.
 func At(url string) Entry { return simulated(protocol.Binance, url) }
 

@@ -73,6 +73,9 @@ type DownloadRequest struct {
 	Minutes int             `json:"minutes,omitempty"`
 	FromUS  exchange.Micros `json:"from_us"`
 	ToUS    exchange.Micros `json:"to_us,omitempty"` // exclusive; now by default
+	// Take the candles from Binance's archive, which also has delisted symbols. They replace generated prices. A node with play
+	// money does so unasked for a symbol whose history is from there.
+	Archive bool `json:"archive,omitempty"`
 }
 
 // DownloadState is the state of a download.

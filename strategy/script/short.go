@@ -97,11 +97,17 @@ func SpotOnly(source string) (found bool) {
 }
 
 // SellsShort reports whether a script's text uses sell_short. A name that the script defines itself does not count.
-func SellsShort(source string) (found bool) {
-	if strings.Contains(source, "sell_short") {
+func SellsShort(source string) bool { return uses(source, "sell_short") }
+
+// CallsCandles reports whether a script's text uses candles, with which it can read other symbols.
+func CallsCandles(source string) bool { return uses(source, "candles") }
+
+// uses reports whether a script's text has a predeclared name.
+func uses(source, predeclared string) (found bool) {
+	if strings.Contains(source, predeclared) {
 		walkResolved(source, func(n syntax.Node) bool {
 			name, ok := n.(*syntax.Ident)
-			found = found || ok && isPredeclared(name, "sell_short")
+			found = found || ok && isPredeclared(name, predeclared)
 			return !found
 		})
 	}

@@ -1,16 +1,17 @@
 package backtest
 
 import (
-	"cmp"
 	"errors"
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/urfave/cli/v2"
 
 	"hedgehog/cmd/hedgehog/data"
 	"hedgehog/data/backtest"
+	"hedgehog/exchange"
 	"hedgehog/node/api"
 	"hedgehog/node/history/backtests/load"
 	"hedgehog/node/history/copies"
@@ -26,18 +27,25 @@ type completer struct {
 	db      *storage.DB
 	fetcher *data.Fetcher
 	request load.Request
-	horizon load.Horizon
+	absent  []api.DownloadRequest // earlier commands have tried these
 	tried   []api.DownloadRequest
 }
 
 // openComplete is load.Open, but first downloads the candles that are missing. node runs on the directory, or is nil. If a download
 // fails and most of the period is stored, the setup has the rest in its Gaps.
 func openComplete(c *cli.Context, db *storage.DB, node *api.Client, r load.Request) (load.Setup, error) {
-	fetcher, err := data.NewFetcher(c, db, node)
+	symbols, err := symbolsToTest(c, db, &r)
 	if err != nil {
 		return load.Setup{}, err
 	}
-	m := &completer{c: c, db: db, fetcher: fetcher, request: r, horizon: fetcher.Horizon()}
+	fetcher, err := data.NewFetcher(c, db, node, symbols)
+	if err != nil {
+		return load.Setup{}, err
+	}
+	if err := fetcher.SeparateImports(); err != nil {
+		return load.Setup{}, err
+	}
+	m := &completer{c: c, db: db, fetcher: fetcher, request: r, absent: fetcher.Absent()}
 	setup, err := load.Open(c.Context, db, r)
 	if err == nil && node == nil && setup.Generated { // real prices cannot extend them
 		if lacking, err := m.lacking(&setup); err != nil || len(lacking) == 0 {
@@ -48,7 +56,7 @@ func openComplete(c *cli.Context, db *storage.DB, node *api.Client, r load.Reque
 	if err != nil && !lacksDays {
 		return setup, err
 	}
-	days, errDays := m.missingDays()
+	days, errDays := m.missingDays(symbols)
 	if errDays != nil {
 		return setup, errDays
 	}
@@ -71,15 +79,30 @@ func openComplete(c *cli.Context, db *storage.DB, node *api.Client, r load.Reque
 	return m.complete(setup)
 }
 
+// symbolsToTest returns the symbols of a request, or the stored ones among which its basket chooses.
+func symbolsToTest(c *cli.Context, db *storage.DB, r *load.Request) ([]string, error) {
+	if r.Basket == nil {
+		return r.Symbols, nil
+	}
+	stored, err := db.Market.HistorySymbols(c.Context)
+	return slices.DeleteFunc(stored, func(symbol string) bool { return !strings.HasSuffix(symbol, r.Basket.Quote) }), err
+}
+
 // complete downloads what a setup lacks, and opens the request again. More can be missing then, such as the members of a basket,
 // so it repeats that until nothing new is.
 func (m *completer) complete(setup load.Setup) (load.Setup, error) {
 	for {
 		missing, err := m.missing(&setup)
-		missing = slices.DeleteFunc(missing, m.wasTried)
-		if err != nil || len(missing) == 0 {
-			return setup, cmp.Or(err, m.checkFound(&setup))
+		if err != nil {
+			return setup, err
 		}
+		missing = slices.DeleteFunc(missing, func(r api.DownloadRequest) bool { return covers(m.absent, r) })
+		wasTried := func(r api.DownloadRequest) bool { return covers(m.tried, r) }
+		if !slices.ContainsFunc(missing, func(r api.DownloadRequest) bool { return !wasTried(r) }) {
+			m.fetcher.AddAbsent(missing)
+			return setup, m.checkFound(&setup)
+		}
+		missing = slices.DeleteFunc(missing, wasTried)
 		m.tried = append(m.tried, missing...)
 		failure := m.fetcher.Fetch(missing, false)
 		if m.c.Context.Err() != nil {
@@ -97,24 +120,17 @@ func (m *completer) complete(setup load.Setup) (load.Setup, error) {
 
 // missingDays returns the period for which a basket of the most active symbols lacks the daily candles to choose from, or nil.
 // It returns nil if any symbol of the quote asset was imported, since the basket then chooses among the stored symbols.
-func (m *completer) missingDays() (*api.DownloadRequest, error) {
+func (m *completer) missingDays(stored []string) (*api.DownloadRequest, error) {
 	b := m.request.Basket
 	if b == nil {
 		return nil, nil
 	}
-	stored, err := m.db.Market.HistorySymbols(m.c.Context)
-	if err != nil {
-		return nil, err
-	}
 	for _, symbol := range append(stored, b.Quote) { // the asset stands for the symbols that are not stored yet
-		if !strings.HasSuffix(symbol, b.Quote) {
-			continue
-		}
 		if can, err := m.fetcher.CanExtend(symbol); err != nil || !can {
 			return nil, err
 		}
 	}
-	return m.request.MissingDays(m.c.Context, m.db, m.horizon)
+	return m.request.MissingDays(m.c.Context, m.db, m.fetcher.Horizon())
 }
 
 // fetchDays carries out the result of missingDays for all symbols of the basket's quote asset.
@@ -133,18 +149,14 @@ func (m *completer) fetchDays(days api.DownloadRequest) error {
 
 // missing returns the downloads that a setup lacks, without those that would extend imported history.
 func (m *completer) missing(setup *load.Setup) ([]api.DownloadRequest, error) {
-	extensible := false
 	for i := range setup.Parts {
 		can, err := m.fetcher.CanExtend(setup.Parts[i].Source.Symbol)
 		if err != nil {
 			return nil, err
 		}
-		extensible = extensible || can
+		setup.Parts[i].Extensible = can
 	}
-	if !extensible {
-		return nil, nil
-	}
-	all, err := setup.Missing(m.c.Context, m.db, m.horizon)
+	all, err := setup.Missing(m.c.Context, m.db, m.fetcher.Horizon())
 	if err != nil {
 		return nil, err
 	}
@@ -161,23 +173,23 @@ func (m *completer) missing(setup *load.Setup) ([]api.DownloadRequest, error) {
 	return allowed, nil
 }
 
-// wasTried reports whether an earlier download has covered a request, so that the source lacks its candles.
-func (m *completer) wasTried(r api.DownloadRequest) bool {
-	return slices.ContainsFunc(m.tried, func(t api.DownloadRequest) bool {
+// covers reports whether one of the downloads has included a request, so that the source lacks its candles.
+func covers(downloads []api.DownloadRequest, r api.DownloadRequest) bool {
+	return slices.ContainsFunc(downloads, func(t api.DownloadRequest) bool {
 		return t.Symbol == r.Symbol && t.FromUS <= r.FromUS && r.ToUS <= t.ToUS && (t.Minutes == r.Minutes || r.Minutes == 24*60)
 	})
 }
 
 // triedSymbol reports whether anything of a symbol was to be downloaded.
 func (m *completer) triedSymbol(symbol string) bool {
-	return slices.ContainsFunc(m.tried, func(t api.DownloadRequest) bool { return t.Symbol == symbol })
+	return slices.ContainsFunc(slices.Concat(m.absent, m.tried), func(t api.DownloadRequest) bool { return t.Symbol == symbol })
 }
 
 // lacking returns the symbols that have prices for less than half of the period.
 func (m *completer) lacking(setup *load.Setup) (symbols []string, _ error) {
 	for i := range setup.Parts {
 		p := &setup.Parts[i]
-		stored, err := setup.MostlyStored(m.c.Context, m.db, p, m.horizon)
+		stored, err := setup.MostlyStored(m.c.Context, m.db, p, m.fetcher.Horizon())
 		if err != nil {
 			return nil, err
 		}
@@ -191,9 +203,14 @@ func (m *completer) lacking(setup *load.Setup) (symbols []string, _ error) {
 // checkFound returns an error if a symbol has no prices even after its download.
 func (m *completer) checkFound(setup *load.Setup) error {
 	for i := range setup.Parts {
-		if s := &setup.Parts[i].Source; s.Missing != nil && m.triedSymbol(s.Symbol) {
+		p := &setup.Parts[i]
+		switch {
+		case p.Source.Missing == nil || !p.Extensible:
+		case m.triedSymbol(p.Source.Symbol):
 			return fmt.Errorf("%s has no candles of %s in this period: check the symbol and the period, or %s",
-				m.fetcher.Source(), s.Symbol, importAdvice)
+				m.fetcher.Source(), p.Source.Symbol, importAdvice)
+		case setup.From >= m.fetcher.Horizon().Candles && setup.From < exchange.MicrosOf(time.Now()):
+			return fmt.Errorf("the candles of %s end with yesterday: choose an earlier start, such as --from 7d", m.fetcher.Source())
 		}
 	}
 	return nil

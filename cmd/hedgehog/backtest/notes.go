@@ -16,6 +16,7 @@ import (
 	"hedgehog/exchange"
 	"hedgehog/exchange/human"
 	"hedgehog/node/history/backtests/load"
+	"hedgehog/strategy"
 	"hedgehog/strategy/script"
 )
 
@@ -75,6 +76,10 @@ func inform(w io.Writer, s *load.Setup) {
 				note += "; to get single trades: hedgehog data download " + p.Symbol.Name
 			}
 			_, _ = fmt.Fprintln(w, "note:", note)
+		}
+		if minutes := s.ShorterMinutes(p); minutes > 0 {
+			_, _ = fmt.Fprintf(w, "note: this uses the stored %s candles of %s; with a start, such as --from 90d, it downloads %s candles\n",
+				strategy.TimeframeName(p.Source.Minutes), p.Symbol.Name, strategy.TimeframeName(minutes))
 		}
 		if p.RulesFrom == load.Guessed {
 			fmt.Fprintf(w, "note: the rules of %s are %s; --exchange-info FILE gives the exchange's own\n", p.Symbol.Name, p.DescribeRules(""))

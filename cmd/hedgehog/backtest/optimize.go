@@ -144,6 +144,7 @@ func runOptimize(c *cli.Context) (err error) {
 	}
 	s.symbols, r.Hold = r.Symbols, s.config.Hold
 	r.Varied = c.StringSlice("param")
+	r.Minutes = formerMinutes(c, s.name)
 	s.config.Wallet = r.Wallet
 	var read command.Fraction
 	b, err := start(c, db, &r, s.memory, load.Hooks{Progress: read.Set})

@@ -30,6 +30,29 @@ func openStudies(c *cli.Context) (*storage.DB, error) {
 		fmt.Errorf("there are no saved optimizations in %s: hedgehog optimize SYMBOL --param NAME=LOW:HIGH:STEPS creates one, or choose another directory with --data-dir", c.String("data-dir")))
 }
 
+// formerMinutes returns the length of each symbol's candles in the study with a name, if there is one. It can then be continued
+// after shorter candles have been downloaded. runStudy reports what is wrong with the database.
+func formerMinutes(c *cli.Context, name string) map[string]int {
+	if name == "" {
+		return nil
+	}
+	db, err := openStudies(c)
+	if err != nil {
+		return nil
+	}
+	defer func() { _ = db.Close() }() // it was only read
+	var d optimize.Definition
+	study, err := db.Studies.Get(c.Context, name)
+	if err != nil || json.Unmarshal([]byte(study.Definition), &d) != nil {
+		return nil
+	}
+	minutes := make(map[string]int)
+	for _, m := range append(d.Others, d.MarketDefinition) {
+		minutes[m.Rules.Name] = m.CandleMinutes
+	}
+	return minutes
+}
+
 // studyStore implements optimize.Store for a study in the database.
 type studyStore struct {
 	db   *storage.DB

@@ -35,68 +35,87 @@ type Fetcher struct {
 	db      *storage.DB // only read
 	node    *api.Client // nil: none runs
 	account replicated.Account
-	checked bool // the archive has answered
+	// fromArchive says that all candles come from the archive. A node with a simulated exchange takes them from there once a
+	// symbol of the backtest has or needs real prices.
+	fromArchive bool
+	listed      []string // the symbols of the node's exchange; nil until they are needed
+	checked     bool     // the archive has answered
 }
 
-// NewFetcher returns a Fetcher for the command's database. node is nil unless one runs on its directory.
-func NewFetcher(c *cli.Context, db *storage.DB, node *api.Client) (*Fetcher, error) {
+// NewFetcher returns a Fetcher for a backtest of some symbols on the command's database. node is nil unless one runs on its directory.
+func NewFetcher(c *cli.Context, db *storage.DB, node *api.Client, symbols []string) (*Fetcher, error) {
 	state, err := db.Replicated.RiskState(c.Context)
-	return &Fetcher{c: c, db: db, node: node, account: state.Account}, err
+	if err != nil {
+		return nil, err
+	}
+	f := &Fetcher{c: c, db: db, node: node, account: state.Account, fromArchive: node == nil}
+	if f.account.Money != strategy.Simulated {
+		return f, nil
+	}
+	imported, err := db.Market.ImportedSymbols(c.Context)
+	f.fromArchive = f.fromArchive || slices.ContainsFunc(symbols, func(s string) bool { return slices.Contains(imported, s) })
+	return f, err
+}
+
+// SeparateImports does for a directory without a running node what a node does when it starts; see storage.DB.SeparateImports.
+func (f *Fetcher) SeparateImports() error {
+	awaits, err := f.db.AwaitsSeparation(f.c.Context)
+	if err != nil || !awaits || f.node != nil || f.db.IsArchive() {
+		return err
+	}
+	db, err := local.OpenDatabase(f.c)
+	if err != nil {
+		return fmt.Errorf("separate imported from generated prices: %w", err)
+	}
+	return errors.Join(db.SeparateImports(f.c.Context), db.Close())
 }
 
 // Horizon returns how far downloads reach. The archive has the candles of past days, and the funding rates of past months.
 func (f *Fetcher) Horizon() load.Horizon {
 	now := time.Now().UTC()
 	h := load.Horizon{Candles: exchange.MicrosOf(now), Rates: exchange.MicrosOf(now)}
-	if f.node == nil {
+	if f.fromArchive {
 		h.Candles = exchange.CandleStart(h.Candles, 24*60)
 	}
-	if f.node == nil || f.hasBinancePrices() {
+	if f.fromArchive || f.hasBinancePrices() {
 		h.Rates = exchange.MicrosOf(time.Date(now.Year(), now.Month(), 1, 0, 0, 0, 0, time.UTC))
 	}
 	return h
 }
 
-func (f *Fetcher) hasBinancePrices() bool {
-	source := registry.PriceSource(f.account.Exchange)
-	return source == binance || source == "binance-futures"
-}
+func (f *Fetcher) hasBinancePrices() bool { return registry.HasBinancePrices(f.account.Exchange) }
 
 // CanExtend reports whether a download would have the same source as the stored history of a symbol. That is never so after an
 // import of other files than the archive's.
 func (f *Fetcher) CanExtend(symbol string) (bool, error) {
 	files, err := f.db.Market.ImportedFiles(f.c.Context, symbol)
-	imported := slices.ContainsFunc(files, func(name string) bool { return !history.IsDownloaded(symbol, name) })
 	switch {
-	case err != nil, imported, f.db.IsArchive():
+	case err != nil, !history.AreDownloaded(symbol, files), f.db.IsArchive():
 		return false, err
-	case f.node != nil:
+	case !f.fromArchive:
 		return true, nil
 	case strings.Contains(symbol, "-"): // OKX's archive has no candles
 		return false, nil
 	case f.account.Exchange != "":
-		return f.account.Exchange == registry.Sim || f.hasBinancePrices(), nil
+		return f.account.Money == strategy.Simulated || f.hasBinancePrices(), nil
 	default:
 		stored, err := f.db.Market.Extents(f.c.Context, symbol)
 		return len(files) > 0 || len(stored) == 0, err
 	}
 }
 
-// checkOrigin returns an error if a download of a symbol would delete generated prices, or join them to real ones.
+// checkOrigin returns an error if a download of a symbol would delete generated prices.
 func (f *Fetcher) checkOrigin(symbol string) error {
-	if f.account.Money != strategy.Simulated {
+	if f.account.Money != strategy.Simulated || !f.fromArchive {
 		return nil
 	}
 	files, err := f.db.Market.ImportedFiles(f.c.Context, symbol)
-	if err != nil {
+	if err != nil || len(files) > 0 {
 		return err
 	}
-	if f.node != nil && len(files) > 0 {
-		return fmt.Errorf("%s has real prices, and the running node has only generated ones: stop it, or name another --data-dir", symbol)
-	}
 	stored, err := f.db.Market.Extents(f.c.Context, symbol)
-	if err == nil && f.node == nil && len(files) == 0 && len(stored) > 0 {
-		return fmt.Errorf("real prices would replace the generated ones of %s: name another --data-dir, or use hedgehog data download", symbol)
+	if len(stored) > 0 {
+		return fmt.Errorf("real prices would replace the generated ones of %s: name another --data-dir", symbol)
 	}
 	return err
 }
@@ -104,30 +123,57 @@ func (f *Fetcher) checkOrigin(symbol string) error {
 // Source names where the downloads come from.
 func (f *Fetcher) Source() string {
 	switch {
-	case f.node != nil:
+	case !f.fromArchive:
 		return "the node's exchange"
-	case f.c.IsSet("base-url"):
+	case f.node == nil && f.c.IsSet("base-url"):
 		return exchange.RedactURL(f.c.String("base-url"))
 	default:
 		return "Binance's archive"
 	}
 }
 
-// Symbols returns all spot symbols of a quote asset that can be downloaded.
-func (f *Fetcher) Symbols(quote string) (names []string, err error) {
-	if f.node == nil {
-		config, err := f.archiveConfig()
-		if err != nil {
-			return nil, err
-		}
-		names, err = history.ListSymbols(f.c.Context, config)
-		return withQuote(names, quote), err
+// Symbols returns all spot symbols of a quote asset that can be downloaded. Those of the archive include delisted ones.
+func (f *Fetcher) Symbols(quote string) ([]string, error) {
+	if !f.fromArchive && !f.hasBinancePrices() {
+		listed, err := f.listedSymbols()
+		return withQuote(slices.Clone(listed), quote), err
+	}
+	config, err := f.archiveConfig()
+	if err != nil {
+		return nil, err
+	}
+	names, err := history.ListSymbols(f.c.Context, config)
+	return withQuote(names, quote), err
+}
+
+// listedSymbols returns the symbols of the node's exchange.
+func (f *Fetcher) listedSymbols() ([]string, error) {
+	if f.listed != nil {
+		return f.listed, nil
 	}
 	all, err := f.node.Symbols(f.c.Context, false)
 	for _, s := range all {
-		names = append(names, s.Symbol)
+		f.listed = append(f.listed, s.Symbol)
 	}
-	return withQuote(names, quote), err
+	return f.listed, err
+}
+
+// withSources returns the requests for a node. It takes the symbols that its exchange does not list from the archive, if that has
+// the same market.
+func (f *Fetcher) withSources(requests []api.DownloadRequest) ([]api.DownloadRequest, error) {
+	listed, err := f.listedSymbols()
+	if err != nil {
+		return nil, err
+	}
+	isUnlisted := func(r api.DownloadRequest) bool { return !slices.Contains(listed, r.Symbol) }
+	if f.account.Money == strategy.Simulated && slices.ContainsFunc(requests, isUnlisted) {
+		f.fromArchive = true
+	}
+	requests = slices.Clone(requests)
+	for i, r := range requests {
+		requests[i].Archive = f.fromArchive || f.hasBinancePrices() && isUnlisted(r)
+	}
+	return requests, nil
 }
 
 // archiveConfig returns the configuration of downloads from the archive, or an error if that does not answer.
@@ -146,6 +192,11 @@ func (f *Fetcher) archiveConfig() (history.DownloadConfig, error) {
 // Fetch carries out downloads of candles, and shows their progress. Candles that the source lacks are no error. With wholeMonths, it
 // rounds each period to what takes the fewest dumps.
 func (f *Fetcher) Fetch(requests []api.DownloadRequest, wholeMonths bool) (err error) {
+	if f.node != nil {
+		if requests, err = f.withSources(requests); err != nil {
+			return err
+		}
+	}
 	for _, r := range requests {
 		if err := f.checkOrigin(r.Symbol); err != nil {
 			return err
@@ -165,9 +216,6 @@ func (f *Fetcher) Fetch(requests []api.DownloadRequest, wholeMonths bool) (err e
 		fetch = func(r api.DownloadRequest, watch watcher) error {
 			config.Symbol, config.Minutes = r.Symbol, r.Minutes
 			config.From, config.To = r.FromUS, r.ToUS
-			if wholeMonths {
-				return f.fetchArchive(target, config.InWholeMonths(), watch)
-			}
 			return f.fetchArchive(target, config, watch)
 		}
 	}
@@ -178,6 +226,9 @@ func (f *Fetcher) Fetch(requests []api.DownloadRequest, wholeMonths bool) (err e
 	began := time.Now()
 	defer command.ShowProgress(f.c, func() string { return (*line.Load())() })()
 	for i, r := range requests {
+		if wholeMonths && (f.node == nil || r.Archive) {
+			r.FromUS, r.ToUS = history.WholeMonths(r.FromUS, r.ToUS, began)
+		}
 		err := fetch(r, func(progress func() (share float64, waiting string)) {
 			line.Store(new(func() string {
 				share, waiting := progress()

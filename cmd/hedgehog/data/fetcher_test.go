@@ -27,6 +27,8 @@ import (
 type fullArchive struct {
 	*httptest.Server
 
+	listed string // the date before which it has no dumps; set before the first request
+
 	mu    sync.Mutex
 	made  shelves
 	asked []string // names of dumps, without those of checksums
@@ -53,10 +55,14 @@ func newFullArchive(t testing.TB, symbols ...string) *fullArchive {
 		}
 		a.mu.Lock()
 		defer a.mu.Unlock()
+		a.asked = append(a.asked, name[0])
+		if name[3] < a.listed {
+			http.NotFound(w, r)
+			return
+		}
 		if a.made.files[r.URL.Path] == nil {
 			a.made.add(t, dir, strings.TrimSuffix(name[0], ".zip"), rowsOf(name[2], name[3]))
 		}
-		a.asked = append(a.asked, name[0])
 		http.ServeContent(w, r, "", time.Time{}, bytes.NewReader(a.made.files[r.URL.Path]))
 	}))
 	t.Cleanup(a.Close)
@@ -171,6 +177,77 @@ func TestBacktestOfRecentDaysEndsWithTheArchive(t *testing.T) {
 		t.Errorf("without a start and without candles, it has tested %d days", days)
 	}
 	programtest.CheckFailureContains(t, a.run(t, dir, "backtest SOOLUSDT --from 3d"), program.ExitFailure, "has no candles of SOOLUSDT")
+}
+
+func TestBacktestWithoutAStartFetchesOnlySymbolsWithoutHistory(t *testing.T) {
+	a, dir := newFullArchive(t, "ETHUSDT", "SOLUSDT"), t.TempDir()
+	a.run(t, dir, "data download SOLUSDT --timeframe 1h --from 2025-03-01 --to 2025-03-03")
+	a.take()
+	_, notes := a.mustBacktest(t, dir, "backtest SOLUSDT ETHUSDT --strategy dca")
+	if asked, want := a.take(), []string{"ETHUSDT-1m-2025-03-01.zip", "ETHUSDT-1m-2025-03-02.zip"}; !slices.Equal(asked, want) {
+		t.Errorf("downloaded %v, want %v", asked, want)
+	}
+	const advice = "stored 1h candles of SOLUSDT; with a start, such as --from 90d, it downloads 1m candles"
+	if !strings.Contains(notes, advice) || strings.Count(notes, "with a start") != 1 {
+		t.Errorf("notes %q, want only %q", notes, advice)
+	}
+}
+
+func TestScriptOnImportsFetchesTheSymbolThatItReads(t *testing.T) {
+	for _, period := range []string{"", " --from 2025-03-01 --to 2025-03-03"} {
+		a, dir := newFullArchive(t, "ETHUSDT", "SOLUSDT"), t.TempDir()
+		programtest.MustRun(t, "data", "import", "--data-dir", dir, flatCandles(t, "SOLUSDT", time.Date(2025, 3, 1, 0, 0, 0, 0, time.UTC), 48))
+		_, notes := a.mustBacktest(t, dir, "backtest SOLUSDT --strategy "+readsEther(t)+period)
+		if asked := strings.Join(a.take(), " "); strings.Contains(asked, "SOL") || !strings.Contains(asked, "ETHUSDT-1h-2025-03-02") {
+			t.Errorf("%q: downloaded %s: %s", period, asked, notes)
+		}
+	}
+}
+
+func TestTimeBeforeAListingIsAskedForOnce(t *testing.T) {
+	a, dir := newFullArchive(t, "SOLUSDT"), t.TempDir()
+	a.listed = "2025-03-03"
+	const line = "backtest SOLUSDT --strategy dca --from 2025-03-01 --to 2025-03-05"
+	first, _ := a.mustBacktest(t, dir, line)
+	a.take()
+	second, notes := a.mustBacktest(t, dir, line)
+	if asked := a.take(); len(asked) > 0 || second.From != first.From {
+		t.Errorf("asked again for %v: %s", asked, notes)
+	}
+	mirror := newFullArchive(t, "SOLUSDT")
+	if whole, _ := mirror.mustBacktest(t, dir, line); whole.From >= first.From {
+		t.Errorf("another archive was not asked for the earlier days: %v", mirror.take())
+	}
+}
+
+func TestBacktestOfTodayNamesTheEndOfTheArchive(t *testing.T) {
+	a := newFullArchive(t, "SOLUSDT")
+	r := a.run(t, t.TempDir(), "backtest SOLUSDT --from "+daysAgo(0).Format(time.DateOnly))
+	programtest.CheckFailureContains(t, r, program.ExitFailure, "end with yesterday: choose an earlier start")
+}
+
+func TestNamedOptimizationContinuesAfterShorterCandlesAreDownloaded(t *testing.T) {
+	a, dir := newFullArchive(t, "SOLUSDT"), t.TempDir()
+	const period = " --from 2025-03-01 --to 2025-03-09"
+	const search = "optimize SOLUSDT --strategy trend --name mine --param fast=5,10" + period
+	a.mustBacktest(t, dir, search)
+	a.mustBacktest(t, dir, "backtest SOLUSDT --strategy dca"+period)
+	var result struct{ Kept int }
+	r := a.run(t, dir, search+" --json")
+	if err := json.Unmarshal([]byte(r.Stdout), &result); err != nil || result.Kept != 3 {
+		t.Errorf("kept %d trials, want the default and both values: %v, %s", result.Kept, err, r.Stderr)
+	}
+}
+
+func TestRankingThroughAPaperNodeHasDelistedSymbols(t *testing.T) {
+	a, dir := newFullArchive(t, "OLDUSDT", "XRPUSDT"), t.TempDir()
+	x := programtest.Start(t, "exchange", "--listen", "127.0.0.1:0", "--symbols", "XRPUSDT")
+	url := x.Await("simulated exchange listening")["url"].(string)
+	startNodeAt(t, dir, "--exchange", "paper", "--rest-url", url, "--stream-url", "ws"+strings.TrimPrefix(url, "http"), "--base-url", a.URL)
+	r := a.run(t, dir, "backtest --strategy trend --set fast=2 --set slow=4 --top 2 --hold 2 --from 10d")
+	if asked := strings.Join(a.take(), " "); strings.Contains(asked, "XRP") || !strings.Contains(r.Stdout, "OLDUSDT") {
+		t.Errorf("downloaded %s: %+v", asked, r)
+	}
 }
 
 func TestBacktestAvoidsTheHoleBetweenEarlierDownloads(t *testing.T) {

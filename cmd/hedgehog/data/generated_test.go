@@ -1,7 +1,10 @@
 package data_test
 
 import (
+	"errors"
 	"fmt"
+	"slices"
+	"strconv"
 	"strings"
 	"testing"
 	"time"
@@ -12,14 +15,21 @@ import (
 	"hedgehog/exchange"
 	"hedgehog/exchange/decimal"
 	"hedgehog/exchange/sim"
+	"hedgehog/storage/market"
 	"hedgehog/storage/replicated"
 	"hedgehog/strategy"
 )
 
-// startGenerating starts a node with generated prices of XRPUSDT.
-func startGenerating(t testing.TB, dir string) (node *programtest.Process, url string) {
+// startGenerating starts a node with generated prices of XRPUSDT and ETHUSDT.
+func startGenerating(t testing.TB, dir string, flags ...string) (node *programtest.Process, url string) {
 	t.Helper()
-	node = programtest.Start(t, "node", "--data-dir", dir, "--http", "127.0.0.1:0", "--sim-symbols", "XRPUSDT", "--profile", "local")
+	return startNodeAt(t, dir, append(flags, "--sim-symbols", "XRPUSDT,ETHUSDT")...)
+}
+
+// startNodeAt starts a node on a directory.
+func startNodeAt(t testing.TB, dir string, flags ...string) (node *programtest.Process, url string) {
+	t.Helper()
+	node = programtest.Start(t, append([]string{"node", "--data-dir", dir, "--http", "127.0.0.1:0", "--profile", "local"}, flags...)...)
 	url = node.Await("node started")["http"].(string)
 	programtest.MustRun(t, "status", "--wait", "1m", "--node", url)
 	return node, url
@@ -113,14 +123,100 @@ func TestBacktestDeletesNoGeneratedPrices(t *testing.T) {
 	}
 }
 
-func TestBacktestSaysThatANodeWithGeneratedPricesCannotExtendRealOnes(t *testing.T) {
-	a, dir := newFullArchive(t, "XRPUSDT"), t.TempDir()
-	a.mustBacktest(t, dir, "backtest XRPUSDT --strategy trend --from 30d")
-	startGenerating(t, dir)
-	result, _ := a.mustBacktest(t, dir, "backtest XRPUSDT --strategy dca --from 20d")
-	if len(result.Gaps) == 0 || !strings.Contains(result.Gaps[0].Reason, "stop it, or name another --data-dir") {
-		t.Errorf("gaps %+v, want the missing minutes with advice", result.Gaps)
+// checkRealPrices checks that a backtest has the prices of a fullArchive, and nothing is missing.
+func checkRealPrices(t *testing.T, a *fullArchive, dir, line string) (notes string) {
+	t.Helper()
+	result, notes := a.mustBacktest(t, dir, line)
+	for _, price := range []string{result.FirstPrice, result.LastPrice} {
+		if p, _ := strconv.ParseFloat(price, 64); p < 96 || p > 104 {
+			t.Errorf("%s: price %s, want about 100", line, price)
+		}
 	}
+	if len(result.Gaps) > 0 || strings.Contains(notes, "Generated prices") {
+		t.Errorf("%s: gaps %+v, notes %q", line, result.Gaps, notes)
+	}
+	return notes
+}
+
+func TestNodeWithGeneratedPricesTakesRealOnesFromTheArchive(t *testing.T) {
+	a, dir := newFullArchive(t, "XRPUSDT", "AVAXUSDT", "ETHUSDT"), t.TempDir()
+	a.mustBacktest(t, dir, "backtest XRPUSDT --strategy trend --set fast=2 --set slow=4 --from 4d")
+	_, url := startGenerating(t, dir, "--base-url", a.URL)
+	for _, symbol := range []string{"XRPUSDT", "AVAXUSDT"} { // the node does not list the second
+		line := "backtest " + symbol + " --strategy dca --from 3d"
+		if notes := checkRealPrices(t, a, dir, line); !strings.Contains(notes, "candles of 1 minute") {
+			t.Errorf("%s: notes %q", line, notes)
+		}
+		if notes := checkRealPrices(t, a, dir, line); strings.Contains(notes, "downloading") {
+			t.Errorf("%s downloads again: %s", line, notes)
+		}
+	}
+	a.take()
+	generate(t, url, "15m", 6) // as the web UI asks
+	if asked := a.take(); len(asked) != 6 {
+		t.Errorf("asked the archive for %v, want 6 days", asked)
+	}
+	checkRealPrices(t, a, dir, "backtest XRPUSDT --strategy dca --candles")
+	checkRealPrices(t, a, dir, "backtest XRPUSDT --from 3d --strategy "+readsEther(t))
+	if asked := a.take(); !slices.ContainsFunc(asked, func(name string) bool { return strings.HasPrefix(name, "ETHUSDT") }) {
+		t.Errorf("asked the archive for %v, want the symbol that the script reads", asked)
+	}
+}
+
+// readsEther returns a script that reads the candles of ETHUSDT.
+func readsEther(t testing.TB) string {
+	return commandtest.WriteFile(t, "filter.star",
+		"timeframe = '1h'\nwarmup = 2\nb = candles('1h', 2, symbol = 'ETHUSDT')\nentry = b.close > 100\nexit = not entry\n")
+}
+
+func TestGeneratedPricesOfAnotherSymbolAreNamed(t *testing.T) {
+	a, dir := newFullArchive(t), t.TempDir()
+	programtest.MustRun(t, "data", "import", "--data-dir", dir, flatCandles(t, "XRPUSDT", daysAgo(10), 48))
+	_, url := startGenerating(t, dir)
+	programtest.MustRun(t, "data", "download", "ETHUSDT", "--timeframe", "1h", "--from", "12d", "--node", url)
+	if _, notes := a.mustBacktest(t, dir, "backtest XRPUSDT --strategy "+readsEther(t)); !strings.Contains(notes, "Generated prices") {
+		t.Errorf("notes %q", notes)
+	}
+}
+
+func TestGeneratedPricesDoNotExtendTheImportsOfAnotherSymbol(t *testing.T) {
+	a, dir := newFullArchive(t), t.TempDir()
+	programtest.MustRun(t, "data", "import", "--data-dir", dir,
+		flatCandles(t, "XRPUSDT", daysAgo(10), 8*24), flatCandles(t, "ETHUSDT", daysAgo(10), 48))
+	_, url := startGenerating(t, dir)
+	programtest.MustRun(t, "data", "download", "ETHUSDT", "--timeframe", "1h", "--from", daysAgo(8).Format(time.DateOnly), "--node", url)
+	programtest.CheckFailureContains(t, a.run(t, dir, "backtest XRPUSDT --strategy "+readsEther(t)), program.ExitFailure, "ETHUSDT")
+}
+
+func TestPricesOfASimulatedExchangeDoNotJoinImports(t *testing.T) {
+	dir := t.TempDir()
+	programtest.MustRun(t, "data", "import", "--data-dir", dir, flatCandles(t, "XRPUSDT", daysAgo(10), 48))
+	x := programtest.Start(t, "exchange", "--listen", "127.0.0.1:0", "--symbols", "XRPUSDT")
+	_, url := startNodeAt(t, dir, "--exchange", x.Await("simulated exchange listening")["url"].(string))
+	if r := generate(t, url, "1h", 8); r.Code != program.ExitOK {
+		t.Fatal(r)
+	}
+	checkOnlyImports(t, dir)
+}
+
+// Release 0.15 has imported files beside generated prices.
+func TestBacktestSeparatesAMixedDirectory(t *testing.T) {
+	dir := t.TempDir()
+	node, url := startGenerating(t, dir)
+	generate(t, url, "1h", 8)
+	node.Stop()
+	db, seven := commandtest.MustOpenDatabase(t, dir), decimal.New(7, 0)
+	var candles []exchange.Candle
+	for hour := range exchange.Micros(48) {
+		candles = append(candles, exchange.Candle{Symbol: "XRPUSDT", Minutes: 60, StartTime: exchange.MicrosOf(daysAgo(10)) + hour*exchange.Hour,
+			Open: seven, High: seven, Low: seven, Close: seven, Volume: seven})
+	}
+	_, err := db.Market.PutCandles(t.Context(), candles)
+	file := market.ImportedDump{Name: "prices.csv", Symbol: "XRPUSDT", Kind: market.KindCandles, Minutes: 60}
+	if err := errors.Join(err, db.Market.PutImported(t.Context(), file), db.Close()); err != nil {
+		t.Fatal(err)
+	}
+	checkOnlyImports(t, dir)
 }
 
 // A directory can have real recordings under any account: after a replay, a reset or a switch by an early release.

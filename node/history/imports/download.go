@@ -104,8 +104,13 @@ func (r *Runner) validate(request api.DownloadRequest) error {
 		return fmt.Errorf("%w: from_us %d: want a time in the last %d years", ErrInvalid, request.FromUS, maxYears)
 	case request.ToUS != 0 && request.ToUS <= request.FromUS:
 		return fmt.Errorf("%w: to_us %d: want a time after from_us %d", ErrInvalid, request.ToUS, request.FromUS)
+	case request.Archive && request.Minutes == 0:
+		return fmt.Errorf("%w: archive is for candles: give minutes", ErrInvalid)
+	case request.Archive && !r.config.Simulated && !r.config.BinancePrices:
+		return fmt.Errorf("%w: Binance's archive does not have the prices of this node's exchange: leave out archive", ErrInvalid)
 	}
-	if _, err := r.symbols.Rules(request.Symbol); err != nil && !r.isArchivedPerpetual(request.Symbol) {
+	isArchived := request.Archive || r.isArchivedPerpetual(request.Symbol)
+	if _, err := r.symbols.Rules(request.Symbol); err != nil && !isArchived {
 		return err
 	}
 	return r.checkDisk(0)
@@ -179,6 +184,17 @@ func (r *Runner) run(ctx context.Context, d *download) {
 
 // fetch gets a download's history from the archive if that has it, and otherwise from the exchange's API.
 func (r *Runner) fetch(ctx context.Context, d *download) (notes []string, err error) {
+	files, err := r.db.Market.ImportedFiles(ctx, d.request.Symbol)
+	if err != nil {
+		return nil, err
+	}
+	isFromArchive := len(files) > 0 && history.AreDownloaded(d.request.Symbol, files)
+	extendsReal := r.config.Simulated && isFromArchive && d.request.Minutes > 0
+	if d.request.Archive || extendsReal {
+		d.store.Replacer = NewReplacer(r.db)
+		notes, err = r.fetchArchive(ctx, d)
+		return append(d.store.Replacer.Notes(), notes...), err
+	}
 	importedUntil, err := r.db.ImportedUntil(ctx, d.request.Symbol)
 	if err != nil {
 		return nil, err
@@ -296,7 +312,7 @@ func filled(p history.FillProgress) float64 {
 func (r *Runner) fetchArchive(ctx context.Context, d *download) (notes []string, err error) {
 	config := history.DefaultDownload()
 	config.Symbol, config.From, config.To = d.request.Symbol, max(d.request.FromUS, exchange.MicrosOf(history.ArchiveStart)), d.request.ToUS
-	config.Archive, config.BaseURL = r.config.Traits.Archive, r.config.ArchiveURL
+	config.Archive, config.BaseURL = cmp.Or(r.config.Traits.Archive, exchange.BinanceArchive), r.config.ArchiveURL
 	config.UserAgent, config.Now = r.config.UserAgent, r.config.Now
 	config.Dir = filepath.Join(r.config.DataDir, "downloads")
 	if config.Minutes = d.request.Minutes; config.Minutes > 0 {

@@ -34,11 +34,13 @@ type Config struct {
 	DataDir string // of the node; files are kept below it until they are imported
 	// Traits are those of the exchange.
 	Traits exchange.MarketTraits
-	// ArchiveURL is the URL of Traits.Archive.
+	// ArchiveURL is the URL of Traits.Archive, or of Binance's archive if the exchange has none.
 	ArchiveURL string
 	UserAgent  string // for the archive
 	// Unlimited reports whether the exchange has no request limits.
 	Unlimited bool
+	// Simulated and BinancePrices report whether the exchange has the prices of no real market, or those of Binance.
+	Simulated, BinancePrices bool
 	// MaxFile is the size of the largest file that Import takes, in bytes.
 	MaxFile int64
 	// Room returns the number of bytes that may still be written to DataDir. It is called often.

@@ -65,7 +65,7 @@ func (s *Setup) validate(ctx context.Context, p *Part) error {
 func (s *Setup) Start(ctx context.Context, db *storage.DB, hooks Hooks) (*Backtest, error) {
 	b := &Backtest{Setup: *s}
 	if db != nil {
-		b.others = OtherCandles(db)
+		b.others = s.OtherCandles(db)
 	}
 	configs := make([]backtest.Config, len(b.Parts))
 	for i := range b.Parts {
@@ -79,6 +79,13 @@ func (s *Setup) Start(ctx context.Context, db *storage.DB, hooks Hooks) (*Backte
 		}
 		config.CandleMinutes = p.Source.Minutes
 		configs[i] = config
+	}
+	readsGenerated, err := b.readsGenerated(ctx, db)
+	if err != nil {
+		return nil, err
+	}
+	if readsGenerated {
+		s.Generated, b.Generated = true, true
 	}
 	if err := b.skipWarmUp(ctx, db, configs); err != nil {
 		return nil, err

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 
+	"hedgehog/exchange"
 	"hedgehog/exchange/human/phrase"
 	"hedgehog/storage"
 	"hedgehog/strategy"
@@ -14,13 +15,13 @@ const GeneratedNote = phrase.GeneratedPrices + ": this tests the script, not the
 
 // isGenerated reports whether the database has generated prices of a symbol. minutes is the length of its candles, or 0 for
 // trades. Rows do not have their origin, so all that a node of a simulated exchange has not imported from files counts.
-func (r *Request) isGenerated(ctx context.Context, db *storage.DB, symbol string, minutes int) (bool, error) {
+func (o *Options) isGenerated(ctx context.Context, db *storage.DB, symbol string, minutes int) (bool, error) {
 	state, err := db.Replicated.RiskState(ctx)
-	if err != nil || state.Account.Money != strategy.Simulated {
+	if err != nil || state.Account.Money != strategy.Simulated || o.Replayed {
 		return false, err
 	}
 	if until, err := db.Market.ImportedUntil(ctx, symbol); err != nil || until > 0 {
-		return err == nil && (r.Recorded || r.CompareLive), err
+		return err == nil && o.repeatsLive(), err
 	}
 	imported, err := db.Market.HasImported(ctx, symbol, minutes)
 	return err == nil && !imported, err
@@ -29,7 +30,7 @@ func (r *Request) isGenerated(ctx context.Context, db *storage.DB, symbol string
 // excludeGenerated ends the period of a source with its symbol's imports, if a node generates its later prices. onlyCandles
 // reports whether any trades that it has are generated.
 func (r *Request) excludeGenerated(ctx context.Context, db *storage.DB, s *Source) (onlyCandles bool, _ error) {
-	if r.Recorded || r.CompareLive {
+	if r.repeatsLive() {
 		return false, nil
 	}
 	until, err := db.ImportedUntil(ctx, s.Symbol)
@@ -47,12 +48,28 @@ func (r *Request) excludeGenerated(ctx context.Context, db *storage.DB, s *Sourc
 
 // generated reports whether any of the markets has generated prices.
 func (r *Request) generated(ctx context.Context, db *storage.DB, markets []Market) (bool, error) {
-	if len(r.Files) > 0 || r.Replayed {
+	if len(r.Files) > 0 {
 		return false, nil
 	}
 	for _, m := range markets {
 		if generated, err := r.isGenerated(ctx, db, m.Source.Symbol, m.Source.Minutes); generated || err != nil {
 			return generated, err
+		}
+	}
+	return false, nil
+}
+
+// readsGenerated reports whether any other symbol that the strategies read has generated prices.
+func (s *Setup) readsGenerated(ctx context.Context, db *storage.DB) (bool, error) {
+	for i := range s.Parts {
+		for _, series := range s.Parts[i].series {
+			if series.Symbol == "" || db == nil {
+				continue
+			}
+			generated, err := s.isGenerated(ctx, db, series.Symbol, exchange.BaseMinutes(series.Minutes))
+			if generated || err != nil {
+				return generated, err
+			}
 		}
 	}
 	return false, nil

@@ -203,7 +203,7 @@ func TestOtherCandlesAreBuiltFromShorterOnes(t *testing.T) {
 		t.Fatal(err)
 	}
 	series := strategy.Series{Symbol: "BTCUSDT", Minutes: exchange.WeekMinutes, Count: 9}
-	weeks, err := load.OtherCandles(db)(t.Context(), series, monday+40*exchange.Day)
+	weeks, err := new(load.Options).OtherCandles(db)(t.Context(), series, monday+40*exchange.Day)
 	got := ""
 	for _, c := range weeks {
 		got += fmt.Sprintf("%s to %s from %s; ", c.Open, c.Close, c.Volume)

@@ -3,6 +3,7 @@ package load
 import (
 	"cmp"
 	"context"
+	"math"
 	"slices"
 	"strings"
 
@@ -14,6 +15,7 @@ import (
 	"hedgehog/strategy"
 	"hedgehog/strategy/basket"
 	"hedgehog/strategy/builtin/dca"
+	"hedgehog/strategy/script"
 )
 
 const (
@@ -33,40 +35,58 @@ func (h Horizon) available(from, to exchange.Micros) period {
 }
 
 // Missing returns the downloads of candles that the backtest lacks: for its period, for its strategies' warm-up, and for the other
-// symbols that they read. Those of a perpetual include its funding rates. Without a start, nothing is missing unless none of the
-// symbols has any history.
+// symbols that they read. Those of a perpetual include its funding rates. Without a start, only symbols without any history lack
+// candles.
 func (s *Setup) Missing(ctx context.Context, db *storage.DB, h Horizon) ([]api.DownloadRequest, error) {
-	for i := 0; i < len(s.Parts) && s.From == 0; i++ {
-		if stored, err := db.Market.Extents(ctx, s.Parts[i].Source.Symbol); err != nil || len(stored) > 0 {
-			return nil, err
-		}
+	whole, err := s.wanted(ctx, db, h)
+	if err != nil {
+		return nil, err
 	}
-	plan := downloadPlan{db: db, horizon: h}
+	plan := downloadPlan{db: db, horizon: h, onlyNew: s.From == 0}
 	for i := range s.Parts {
 		p := &s.Parts[i]
-		if s.Basket != nil && i > 0 { // they have the same settings
+		// Validating a script takes a process.
+		mayLack := s.From > 0 && p.Extensible || p.Source.Missing != nil || p.Script != nil && script.CallsCandles(p.Script.Source)
+		if !mayLack {
+			continue
+		}
+		if s.Basket != nil && s.Parts[0].series != nil { // they have the same settings
 			p.series = s.Parts[0].series
 		} else if err := s.validate(ctx, p); err != nil {
 			return nil, &InvalidError{err}
 		}
-		if err := s.planPart(ctx, &plan, p); err != nil {
+		if err := s.planPart(ctx, &plan, p, whole.within(periodOf(p.From, 0))); err != nil {
 			return nil, err
 		}
 	}
 	return plan.merged(), nil
 }
 
-// wanted returns the period for which a part needs prices.
-func (s *Setup) wanted(p *Part, h Horizon) period {
-	wanted := h.available(p.From, s.To)
-	if s.From == 0 {
-		wanted.from = max(wanted.from, wanted.to-defaultPeriod)
+// wanted returns the period for which the backtest needs prices. Without a start, that is the time for which any of its symbols has
+// some, or else defaultPeriod.
+func (s *Setup) wanted(ctx context.Context, db *storage.DB, h Horizon) (period, error) {
+	wanted := h.available(s.From, s.To)
+	if s.From > 0 {
+		return wanted, nil
 	}
-	return wanted
+	stored := period{math.MaxInt64, 0}
+	for i := range s.Parts {
+		extents, err := db.Market.Extents(ctx, s.Parts[i].Source.Symbol)
+		if err != nil {
+			return wanted, err
+		}
+		for _, r := range extents {
+			stored = period{min(stored.from, r.FirstTime), max(stored.to, r.LastTime+exchange.Minutes(r.Minutes))}
+		}
+	}
+	if stored.to == 0 {
+		stored = period{wanted.to - defaultPeriod, wanted.to}
+	}
+	return wanted.within(stored), nil
 }
 
-func (s *Setup) planPart(ctx context.Context, plan *downloadPlan, p *Part) error {
-	symbol, wanted := p.Source.Symbol, s.wanted(p, plan.horizon)
+func (s *Setup) planPart(ctx context.Context, plan *downloadPlan, p *Part, wanted period) error {
+	symbol := p.Source.Symbol
 	listed := periodOf(0, 0)
 	if s.Ranks() { // the daily candles show when a member was delisted
 		_, last, _, err := plan.db.Market.CandlePeriod(ctx, symbol, dailyMinutes)
@@ -130,12 +150,24 @@ func (s *Setup) candleMinutes(p *Part) int {
 	}
 }
 
+// ShorterMinutes returns the length of the candles that a backtest with a start would download for a part, if it is shorter than
+// that of its stored ones, and otherwise 0. The setup must have been started.
+func (s *Setup) ShorterMinutes(p *Part) int {
+	if minutes := s.candleMinutes(p); s.From == 0 && p.Extensible && minutes < p.Source.Minutes {
+		return minutes
+	}
+	return 0
+}
+
 // MostlyStored reports whether a part has prices for at least half of the period that can be downloaded.
 func (s *Setup) MostlyStored(ctx context.Context, db *storage.DB, p *Part, h Horizon) (bool, error) {
 	if p.Source.Missing != nil {
 		return false, nil
 	}
-	wanted := s.wanted(p, h)
+	if s.From == 0 {
+		return true, nil
+	}
+	wanted := h.available(p.From, s.To)
 	if s.Ranks() {
 		wanted.to = min(wanted.to, p.To)
 	}
@@ -183,11 +215,24 @@ func (r *Request) MissingDays(ctx context.Context, db *storage.DB, h Horizon) (*
 type downloadPlan struct {
 	db       *storage.DB
 	horizon  Horizon
+	onlyNew  bool // leave out the symbols that have history
 	requests []api.DownloadRequest
+}
+
+// leavesOut reports whether nothing of a symbol is to be downloaded.
+func (d *downloadPlan) leavesOut(ctx context.Context, symbol string) (bool, error) {
+	if !d.onlyNew {
+		return false, nil
+	}
+	stored, err := d.db.Market.Extents(ctx, symbol)
+	return len(stored) > 0, err
 }
 
 // addCandles adds the candles of a length that a symbol lacks in a period, unless they can be built from what is stored.
 func (d *downloadPlan) addCandles(ctx context.Context, symbol string, minutes int, p period) error {
+	if left, err := d.leavesOut(ctx, symbol); left || err != nil {
+		return err
+	}
 	p = d.horizon.available(p.from, p.to)
 	p.to = min(p.to, exchange.CandleStart(d.horizon.Candles, minutes))
 	tolerated := min(exchange.Hour, p.length()/10) // a quiet market lacks a few candles
@@ -216,6 +261,9 @@ func (d *downloadPlan) addRates(ctx context.Context, symbol string, p period) er
 	p.to = min(p.to, d.horizon.Rates)
 	if !exchange.IsPerpetual(symbol) || p.length() == 0 {
 		return nil
+	}
+	if left, err := d.leavesOut(ctx, symbol); left || err != nil {
+		return err
 	}
 	rates, err := d.db.Market.FundingRates(ctx, symbol, p.from, p.to)
 	if err != nil {

@@ -17,7 +17,7 @@ const maxKeptCandles = 100_000
 
 // OtherCandles returns a function for backtest.Config.Candles, which is safe for concurrent use. It builds the candles that are
 // not stored from shorter ones.
-func OtherCandles(db *storage.DB) func(context.Context, strategy.Series, exchange.Micros) ([]exchange.Candle, error) {
+func (o *Options) OtherCandles(db *storage.DB) func(context.Context, strategy.Series, exchange.Micros) ([]exchange.Candle, error) {
 	var mu sync.Mutex
 	kept, count := make(map[candleRange][]exchange.Candle), 0
 	return func(ctx context.Context, s strategy.Series, before exchange.Micros) ([]exchange.Candle, error) {
@@ -28,7 +28,7 @@ func OtherCandles(db *storage.DB) func(context.Context, strategy.Series, exchang
 		if candles, ok := kept[wanted]; ok {
 			return candles, nil
 		}
-		candles, err := wanted.readAnySpelling(ctx, db)
+		candles, err := o.readOther(ctx, db, wanted)
 		if err != nil {
 			return nil, err
 		}
@@ -48,14 +48,21 @@ type candleRange struct {
 	from, to exchange.Micros
 }
 
-// readAnySpelling is read, but also finds BTCUSDT as BTC-USDT, and the reverse.
-func (r candleRange) readAnySpelling(ctx context.Context, db *storage.DB) ([]exchange.Candle, error) {
+// readOther reads a range without the generated candles that follow imports. It also finds BTCUSDT as BTC-USDT, and the reverse.
+func (o *Options) readOther(ctx context.Context, db *storage.DB, r candleRange) ([]exchange.Candle, error) {
 	stored, err := db.Market.HistorySymbols(ctx)
 	if err != nil {
 		return nil, err
 	}
 	if found, err := human.FindSymbol(r.symbol, func(name string) bool { return slices.Contains(stored, name) }); err == nil {
 		r.symbol = found
+	}
+	until, err := db.ImportedUntil(ctx, r.symbol)
+	if err != nil {
+		return nil, err
+	}
+	if until > 0 && !o.repeatsLive() {
+		r.to = min(r.to, exchange.CandleStart(until, r.minutes))
 	}
 	return r.read(ctx, db)
 }

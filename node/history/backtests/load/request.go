@@ -35,10 +35,10 @@ type Request struct {
 	Rules *exchange.ExchangeInfo
 	// GuessRules allows assumed rules for a symbol whose own are not known. The members of a basket always may have them.
 	GuessRules bool
-	// Replayed says that the stored prices are not generated, even if they are from a simulated exchange.
-	Replayed bool
 	// OrCandles uses the stored candles of a symbol that lacks trades; see Source.lacksTrades.
 	OrCandles bool
+	// Minutes has the length of the candles that an earlier run of a search has used, by symbol. They are used again.
+	Minutes map[string]int
 
 	// Fetch is called before the database is read. It may be nil.
 	Fetch Fetch
@@ -70,10 +70,15 @@ type Options struct {
 	// Recorded repeats live trading: it begins at From even if the strategy cannot decide yet, and uses generated prices even for
 	// a symbol with imports.
 	Recorded bool
+	// Replayed says that the stored prices are not generated, even if they are from a simulated exchange.
+	Replayed bool
 	// Varied has the texts of the parameters that a search varies. All its trials begin after the longest warm-up, and a fixed
 	// setting may need one of them to have an effect.
 	Varied []string
 }
+
+// repeatsLive reports whether the backtest uses the prices that a node has traded on, even if they are generated.
+func (o *Options) repeatsLive() bool { return o.Recorded || o.CompareLive }
 
 // Strategy selects a strategy and its settings.
 type Strategy struct {

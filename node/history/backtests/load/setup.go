@@ -46,6 +46,9 @@ type Part struct {
 	Changed  bool             // the request has changed them
 	Lowered  bool             // the default budget was above the risk limits
 
+	// Extensible says that a download would have the same source as the symbol's history. The caller of Setup.Missing sets it.
+	Extensible bool
+
 	Before    *strategy.Settings // the settings before the request's change; nil: they are taken as they are
 	StopBelow decimal.Decimal    // a stop price that was given as a fraction below the lowest level of a grid, or 0
 
@@ -164,6 +167,11 @@ func (r *Request) markets(ctx context.Context, db *storage.DB) ([]Market, error)
 		}
 		if err != nil {
 			return nil, err
+		}
+		if former := r.Minutes[symbol]; former > 0 && source.Minutes > 0 && len(r.Files) == 0 {
+			if _, err := source.chooseCandles(ctx, db, []int{former}); err != nil {
+				return nil, err
+			}
 		}
 		markets[i] = Market{Source: source, From: r.From, To: r.To}
 	}

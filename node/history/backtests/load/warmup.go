@@ -47,7 +47,7 @@ type beginning struct {
 // skipWarmUp lets each part begin when its strategy can decide, so that all figures cover the same time. The prices before that
 // become its history. Parts whose prices begin together keep a common start. configs has the configuration of each part.
 func (s *Setup) skipWarmUp(ctx context.Context, db *storage.DB, configs []backtest.Config) error {
-	if s.CompareLive || s.Recorded || !slices.ContainsFunc(s.Parts, func(p Part) bool { return len(p.series) > 0 }) {
+	if s.repeatsLive() || !slices.ContainsFunc(s.Parts, func(p Part) bool { return len(p.series) > 0 }) {
 		return nil
 	}
 	all := make([]beginning, len(s.Parts))
@@ -91,7 +91,7 @@ func (s *Setup) skipWarmUp(ctx context.Context, db *storage.DB, configs []backte
 // beginningOf returns when a part's strategy can decide, also with the settings that a search tries.
 func (s *Setup) beginningOf(ctx context.Context, db *storage.DB, p *Part, c backtest.Config) (b beginning, _ error) {
 	if db != nil {
-		c.Candles = OtherCandles(db)
+		c.Candles = s.OtherCandles(db)
 	}
 	for source := p.Source; ; source.From = b.wait.Until {
 		first, found := source.firstTrade(ctx, db)
