@@ -80,16 +80,16 @@ func (b *bench) run() (err error) {
 
 // usage is what a run has used.
 type usage struct {
-	seconds float64 // of processor time, user and system
-	maxrss  int64   // as getrusage has it
+	User, System float64 // seconds of processor time
+	Maxrss       int64   // as getrusage has it
 }
 
 // memory returns the highest memory in MiB.
 func (u usage) memory() float64 {
 	if runtime.GOOS == "darwin" { // which counts bytes
-		return float64(u.maxrss) / (1 << 20)
+		return float64(u.Maxrss) / (1 << 20)
 	}
-	return float64(u.maxrss) / (1 << 10)
+	return float64(u.Maxrss) / (1 << 10)
 }
 
 // execute runs a command and returns its output. Its usage includes that of its children.
@@ -103,7 +103,7 @@ func execute(ctx context.Context, command ...string) ([]byte, usage, error) {
 		return nil, usage{}, fmt.Errorf("%s: %w", command[0], err)
 	}
 	state := cmd.ProcessState
-	return out, usage{(state.UserTime() + state.SystemTime()).Seconds(), state.SysUsage().(*syscall.Rusage).Maxrss}, nil
+	return out, usage{state.UserTime().Seconds(), state.SystemTime().Seconds(), state.SysUsage().(*syscall.Rusage).Maxrss}, nil
 }
 
 // tool has the usage of each run of a tool.
@@ -114,21 +114,29 @@ type tool struct {
 
 // printTable prints the medians of each tool that has run, and the ratios of the first one's time to that of the others.
 func printTable(tools ...tool) {
-	fmt.Printf("  %-24s %8s %6s  %s\n", "", "seconds", "MiB", "Hedgehog's share of the time")
+	fmt.Printf("  %-24s %6s %6s %6s  %s\n", "", "user", "system", "MiB", "Hedgehog's share of the user time, and with system time")
 	for at, t := range tools {
 		if len(t.runs) == 0 {
 			continue
 		}
-		var seconds, memory, ratios []float64
+		var user, system, memory, userRatios, ratios []float64
 		for run, u := range t.runs {
-			seconds, memory, ratios = append(seconds, u.seconds), append(memory, u.memory()), append(ratios, tools[0].runs[run].seconds/u.seconds)
+			own := tools[0].runs[run]
+			user, system, memory = append(user, u.User), append(system, u.System), append(memory, u.memory())
+			userRatios = append(userRatios, own.User/u.User)
+			ratios = append(ratios, (own.User+own.System)/(u.User+u.System))
 		}
-		fmt.Printf("  %-24s %8.2f %6.0f", t.name, median(seconds), median(memory))
+		fmt.Printf("  %-24s %6.2f %6.2f %6.0f", t.name, median(user), median(system), median(memory))
 		if at > 0 {
-			fmt.Printf("  %.2f (%.2f to %.2f)", median(ratios), slices.Min(ratios), slices.Max(ratios))
+			fmt.Printf("  %s  %s", withRange(userRatios), withRange(ratios))
 		}
 		fmt.Println()
 	}
+}
+
+// withRange formats the median of values, and their range.
+func withRange(values []float64) string {
+	return fmt.Sprintf("%.2f (%.2f to %.2f)", median(values), slices.Min(values), slices.Max(values))
 }
 
 func median(values []float64) float64 {

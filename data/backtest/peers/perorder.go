@@ -60,6 +60,7 @@ func (b *bench) perMillionOrders(ctx context.Context, script string) (usage, err
 	if positions == 0 || middle.Cycles == 0 {
 		return usage{}, fmt.Errorf("%s.star closed no position", script)
 	}
-	used.seconds *= 1e6 / (float64(positions) * middle.Orders / middle.Cycles)
+	millions := float64(positions) * middle.Orders / middle.Cycles / 1e6
+	used.User, used.System = used.User/millions, used.System/millions
 	return used, nil
 }

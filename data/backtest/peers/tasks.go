@@ -19,11 +19,12 @@ import (
 const (
 	budget        = 1000
 	minutesInYear = 365 * 24 * 60
+	searchWarmUp  = 840 // candles before the period of a search, enough for all its settings
 )
 
 var start = time.Date(2025, 1, 1, 0, 0, 0, 0, time.UTC)
 
-// task is a search with 70 % of a year in sample, or a backtest of the whole year if each parameter has one value.
+// task is a search with 70 % of its period in sample, or a backtest of the whole year if each parameter has one value.
 type task struct {
 	title   string
 	rule    string // the name of a script, and of a rule of vectorbt_run.py
@@ -103,7 +104,7 @@ func (b *bench) measure(ctx context.Context, t task) error {
 		if err != nil {
 			return err
 		}
-		process.runs, warm.runs = append(process.runs, usage{theirs.Process, theirs.Maxrss}), append(warm.runs, usage{theirs.Warm, theirs.Maxrss})
+		process.runs, warm.runs = append(process.runs, theirs.Process), append(warm.runs, theirs.Warm)
 	}
 	printTable(own, process, warm, released)
 	return nil
@@ -118,12 +119,18 @@ func (t task) sample() task {
 	return t
 }
 
-// inSample returns the number of candles in sample.
-func (t task) inSample() int {
+// inSample returns the numbers of the first candle in sample, and of the first one after it.
+func (t task) inSample() (begin, end int) {
+	all := minutesInYear / t.minutes
 	if t.isSearch() {
-		return minutesInYear / t.minutes * 7 / 10
+		return searchWarmUp, searchWarmUp + (all-searchWarmUp)*7/10
 	}
-	return minutesInYear / t.minutes
+	return 0, all
+}
+
+// timeOf returns the start of a candle, as a flag takes it.
+func (t task) timeOf(candle int) string {
+	return start.Add(time.Duration(candle*t.minutes) * time.Minute).Format(time.RFC3339)
 }
 
 // firstSetting returns the flags for the first value of each parameter.
@@ -154,8 +161,9 @@ func (b *bench) prepare(ctx context.Context, t task, program string, want []orde
 		return nil, err
 	}
 	backtest = append(backtest, t.firstSetting()...)
-	fills, end := filepath.Join(b.dir, "fills.csv"), start.Add(time.Duration(t.inSample()*t.minutes)*time.Minute)
-	if _, _, err := execute(ctx, slices.Concat(backtest, []string{"--fills", fills, "--to", end.Format(time.RFC3339)})...); err != nil {
+	fills := filepath.Join(b.dir, "fills.csv")
+	_, end := t.inSample()
+	if _, _, err := execute(ctx, slices.Concat(backtest, []string{"--fills", fills, "--to", t.timeOf(end)})...); err != nil {
 		return nil, err
 	}
 	got, err := readOrders(fills, t.minutes)
@@ -178,6 +186,9 @@ func (b *bench) importCandles(ctx context.Context, t task, program, script strin
 		}
 		backtest = append(backtest, symbol(n))
 	}
+	if begin, _ := t.inSample(); begin > 0 {
+		backtest = append(backtest, "--from", t.timeOf(begin))
+	}
 	return append(backtest, "--data-dir", data, "--candles", "--strategy", filepath.Join(b.dir, script+".star"),
 		"--budget", strconv.Itoa(budget), "--commission", t.fee, "--pause", "0s", "--set", fmt.Sprint("minutes=", t.minutes)), nil
 }
@@ -186,13 +197,13 @@ func (b *bench) importCandles(ctx context.Context, t task, program, script strin
 type output struct {
 	Results       []result
 	Orders        []order // of the first setting in sample
-	Process, Warm float64 // seconds of processor time: until the end of the first run, and of the second
-	Maxrss        int64   // of the first run
+	Process, Warm usage   // until the end of the first run, and in the second; both have the memory of the first
 }
 
 // vectorbt runs a task twice in one process.
 func (b *bench) vectorbt(ctx context.Context, t task) (o output, err error) {
-	command := []string{b.python, filepath.Join(b.dir, "vectorbt_run.py"), t.rule, b.candles(t, 0), t.fee, strconv.Itoa(t.inSample())}
+	begin, end := t.inSample()
+	command := []string{b.python, filepath.Join(b.dir, "vectorbt_run.py"), t.rule, b.candles(t, 0), t.fee, fmt.Sprint(begin), fmt.Sprint(end)}
 	for _, p := range t.params {
 		command = append(command, strings.Join(p.values, ","))
 	}

@@ -1,9 +1,9 @@
 """Trades the rule of averages.star or bands.star with vectorbt, for each combination of settings.
 
-Usage: vectorbt_run.py averages|bands CANDLES.csv FEE SPLIT VALUE,... ...
+Usage: vectorbt_run.py averages|bands CANDLES.csv FEE FIRST SPLIT VALUE,... ...
 
-There is a list of values for each parameter of the script but minutes. SPLIT is the number of candles in sample. The others
-are a second backtest, whose indicators begin with the earlier candles, as in a search of Hedgehog.
+There is a list of values for each parameter of the script but minutes. The candles from FIRST to SPLIT are in sample, and the
+later ones are a second backtest. The indicators of both begin with the earlier candles, as in a search of Hedgehog.
 
 It does all that twice, as in a notebook, and prints JSON: the results, and the processor time of each run.
 """
@@ -12,7 +12,6 @@ import itertools
 import json
 import resource
 import sys
-import time
 from collections.abc import Callable
 from dataclasses import dataclass
 from typing import Any
@@ -80,13 +79,13 @@ def backtest(candles: pd.DataFrame, signals: Signals, rows: slice, fee: float) -
     return vbt.Portfolio.from_signals(c.close, entries, exits, init_cash=BUDGET, size=BUDGET, size_type="value", fees=fee, **stops)
 
 
-def run(rule: str, path: str, fee: str, split: str, *values: str) -> dict[str, Any]:
+def run(rule: str, path: str, fee: str, first: str, split: str, *values: str) -> dict[str, Any]:
     """Returns the figures that the table of a search shows, and the orders of the first setting in sample."""
     candles = pd.read_csv(path, header=None, usecols=[1, 2, 3, 4], names=["open", "high", "low", "close"])
     names = list(itertools.product(*(text.split(",") for text in values)))
     signals = RULES[rule](candles, [tuple(map(float, name)) for name in names])
     results, orders = [], []
-    for sample, begin, end in (("in", 0, int(split)), ("out", int(split), len(candles))):
+    for sample, begin, end in (("in", int(first), int(split)), ("out", int(split), len(candles))):
         if begin == end:
             continue
         rows = slice(max(begin - 1, 0), end)
@@ -95,19 +94,35 @@ def run(rule: str, path: str, fee: str, split: str, *values: str) -> dict[str, A
         records = portfolio.order_records
         sales = records[records["side"] == vbt.portfolio.enums.OrderSide.Sell]
         missed = set(sales["col"][signals.entries[rows][sales["idx"], sales["col"]]].tolist())
-        for column, (cycles, profit, drawdown) in enumerate(zip(*map(np.atleast_1d, figures))):
+        prices = np.split(records["price"], np.searchsorted(records["col"], range(1, len(names))))
+        for column, (cycles, _, drawdown) in enumerate(zip(*map(np.atleast_1d, figures))):
             name = " ".join([*names[column], sample])
-            results.append({"name": name, "cycles": int(cycles), "profit": profit, "drawdown": -drawdown, "missed": column in missed})
+            results.append({"name": name, "cycles": int(cycles), "drawdown": -drawdown, "missed": column in missed,
+                            "prices": prices[column], "last": candles.close[end - 1]})
         if sample == "in":
-            orders = [{"candle": candle, "price": price} for candle, price in records[records["col"] == 0][["idx", "price"]].tolist()]
+            own = records[records["col"] == 0][["idx", "price"]].tolist()
+            orders = [{"candle": rows.start + row, "price": price} for row, price in own]
     return {"results": results, "orders": orders}
+
+
+def profit(prices: list[float], last: float, fee: float) -> float:
+    """Returns the profit of purchases and sales at the prices. After a loss, Hedgehog invests whole percents of the budget."""
+    total = 0.0
+    for purchase, sale in zip(prices[::2], [*prices[1::2], last / (1 - fee)]):
+        amount = min(BUDGET, (BUDGET + total) // (BUDGET / 100) * (BUDGET / 100))
+        total += amount * (sale / purchase * (1 - fee) ** 2 - 1)
+    return total
 
 
 def main() -> None:
     output = run(*sys.argv[1:])
-    output["process"], output["maxrss"] = time.process_time(), resource.getrusage(resource.RUSAGE_SELF).ru_maxrss
+    first = resource.getrusage(resource.RUSAGE_SELF)
     run(*sys.argv[1:])
-    output["warm"] = time.process_time() - output["process"]
+    both = resource.getrusage(resource.RUSAGE_SELF)
+    output["process"] = {"user": first.ru_utime, "system": first.ru_stime, "maxrss": first.ru_maxrss}
+    output["warm"] = {"user": both.ru_utime - first.ru_utime, "system": both.ru_stime - first.ru_stime, "maxrss": first.ru_maxrss}
+    for result in output["results"]:
+        result["profit"] = profit(result.pop("prices").tolist(), result.pop("last"), float(sys.argv[3]))
     json.dump(output, sys.stdout)
 
 
