@@ -1,6 +1,7 @@
 package market
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"math"
@@ -21,7 +22,7 @@ type Generated interface {
 }
 
 // ImportedUntil returns the time at which the imports of symbol end, or 0. It is recorded only in the database of a node with
-// generated prices. Earlier candles are imported, and Write leaves them alone. Later ones are generated.
+// a simulated exchange. Earlier candles are imported, and Write leaves them alone. Later ones are generated.
 func (db *DB) ImportedUntil(ctx context.Context, symbol string) (exchange.Micros, error) {
 	return importedUntil(ctx, db.file, symbol)
 }
@@ -48,21 +49,46 @@ func (s series) putRecorded(ctx context.Context, tx sqlite.Tx, candles []exchang
 	return s.putCandles(ctx, tx, candles[countBefore(candles, int64(end)):], replaces)
 }
 
-// OthersUntil returns the end of the latest trade or candle of symbol that is not generated, or 0. It looks only at those from a
-// time on. Damaged blocks count as not generated.
-func (db *DB) OthersUntil(ctx context.Context, symbol string, from exchange.Micros, g Generated) (end exchange.Micros, _ error) {
-	db.flushToRead(ctx, symbol)
-	for _, s := range allSeries(symbol) {
-		spans, err := s.spansFrom(ctx, db.file, from)
+// Rows selects trades and candles of a symbol by their time. A block of trades counts as a whole.
+type Rows struct {
+	Symbol          string
+	Trades, Candles bool
+	From, To        exchange.Micros // [From, To); a To of 0 is no limit
+}
+
+func (r Rows) series() []series {
+	return slices.DeleteFunc(allSeries(r.Symbol), func(s series) bool {
+		if s.kind == KindCandles {
+			return !r.Candles
+		}
+		return !r.Trades
+	})
+}
+
+func (r Rows) end() exchange.Micros { return cmp.Or(r.To, math.MaxInt64) }
+
+func (r Rows) has(t exchange.Micros) bool { return r.From <= t && t < r.end() }
+
+// spans returns the spans of a series' blocks that can have such rows, in order.
+func (r Rows) spans(ctx context.Context, q sqlite.Querier, s series) ([]span, error) {
+	all, err := sqlite.Collect(ctx, q, scanSpan, s.spans()+" AND last_time >= ?3"+s.order(), s.args(int64(r.From))...)
+	return slices.DeleteFunc(all, func(p span) bool { return p.firstTime >= r.end() }), err
+}
+
+// OthersUntil returns the end of the latest of the rows that is not generated, or 0. Damaged blocks count as not generated.
+func (db *DB) OthersUntil(ctx context.Context, r Rows, g Generated) (end exchange.Micros, _ error) {
+	db.flushToRead(ctx, r.Symbol)
+	for _, s := range r.series() {
+		spans, err := r.spans(ctx, db.file, s)
 		if err != nil {
 			return 0, err
 		}
 		for _, p := range slices.Backward(spans) {
-			last, err := s.othersUntil(ctx, db.file, p, g)
+			last, err := s.othersUntil(ctx, db.file, p, r, g)
 			if err != nil {
-				return 0, fmt.Errorf("read %s of %s: %w", s.kind, symbol, err)
+				return 0, fmt.Errorf("read %s of %s: %w", s.kind, r.Symbol, err)
 			}
-			if last > from {
+			if last > 0 {
 				end = max(end, last)
 				break
 			}
@@ -71,13 +97,8 @@ func (db *DB) OthersUntil(ctx context.Context, symbol string, from exchange.Micr
 	return end, nil
 }
 
-// spansFrom returns the spans of the blocks that have rows from a time on, in order.
-func (s series) spansFrom(ctx context.Context, q sqlite.Querier, from exchange.Micros) ([]span, error) {
-	return sqlite.Collect(ctx, q, scanSpan, s.spans()+" AND last_time >= ?3"+s.order(), s.args(int64(from))...)
-}
-
 // othersUntil is OthersUntil for one block.
-func (s series) othersUntil(ctx context.Context, q sqlite.Querier, p span, g Generated) (exchange.Micros, error) {
+func (s series) othersUntil(ctx context.Context, q sqlite.Querier, p span, r Rows, g Generated) (exchange.Micros, error) {
 	if s.kind != KindCandles {
 		b, err := s.blockFrom(ctx, q, p.last)
 		if err != nil || b.row == 0 || b.isGenerated(g) {
@@ -94,7 +115,7 @@ func (s series) othersUntil(ctx context.Context, q sqlite.Querier, p span, g Gen
 		return p.lastTime + exchange.Minutes(s.minutes), nil
 	}
 	for i := range slices.Backward(candles) {
-		if !g.IsCandle(s.minutes, &candles[i]) {
+		if r.has(candles[i].StartTime) && !g.IsCandle(s.minutes, &candles[i]) {
 			return candles[i].StartTime + exchange.Minutes(s.minutes), nil
 		}
 	}
@@ -107,26 +128,26 @@ func (b block) isGenerated(g Generated) bool {
 	return damaged == nil && g.IsTrade(trades[0]) && g.IsTrade(trades[len(trades)-1])
 }
 
-// DeleteGenerated deletes the generated trades and candles of symbol from a time on, and returns their number. It deletes no row
-// that g does not recognize. It uses many transactions, and can be repeated after an interruption.
-func (db *DB) DeleteGenerated(ctx context.Context, symbol string, from exchange.Micros, g Generated) (rows int64, _ error) {
-	if err := db.Flush(ctx, symbol); err != nil {
+// DeleteGenerated deletes those of the rows that g recognizes, and returns their number. It uses many transactions, and can be
+// repeated after an interruption.
+func (db *DB) DeleteGenerated(ctx context.Context, r Rows, g Generated) (rows int64, _ error) {
+	if err := db.Flush(ctx, r.Symbol); err != nil {
 		return 0, err
 	}
-	for _, s := range allSeries(symbol) {
-		n, err := db.deleteGenerated(ctx, s, from, g)
+	for _, s := range r.series() {
+		n, err := db.deleteGenerated(ctx, s, r, g)
 		rows += n
 		if err != nil {
-			return rows, fmt.Errorf("delete the generated %s of %s: %w", s.kind, symbol, err)
+			return rows, fmt.Errorf("delete the generated %s of %s: %w", s.kind, r.Symbol, err)
 		}
 	}
-	if rows == 0 || from > 0 {
+	if rows == 0 || r.From > 0 {
 		return rows, nil
 	}
-	return rows, db.deleteGeneratedRates(ctx, symbol, g)
+	return rows, db.deleteGeneratedRates(ctx, r.Symbol, g)
 }
 
-func (db *DB) deleteGenerated(ctx context.Context, s series, from exchange.Micros, g Generated) (rows int64, _ error) {
+func (db *DB) deleteGenerated(ctx context.Context, s series, r Rows, g Generated) (rows int64, _ error) {
 	const blocksPerWrite = 16
 	defer db.spans.Delete(s)
 	deleteIn := s.deleteGeneratedTrades
@@ -134,14 +155,14 @@ func (db *DB) deleteGenerated(ctx context.Context, s series, from exchange.Micro
 		deleteIn = s.deleteGeneratedCandles
 		defer db.digests.forget(RowSet{s.symbol, s.minutes})
 	}
-	spans, err := s.spansFrom(ctx, db.file, from)
+	spans, err := r.spans(ctx, db.file, s)
 	if err != nil {
 		return 0, err
 	}
 	for part := range slices.Chunk(spans, blocksPerWrite) {
 		err := db.file.Update(ctx, sqlite.SyncNormal, func(tx sqlite.Tx) error {
 			for _, p := range part {
-				n, err := deleteIn(ctx, tx, p, from, g)
+				n, err := deleteIn(ctx, tx, p, r, g)
 				if err != nil {
 					return err
 				}
@@ -157,7 +178,7 @@ func (db *DB) deleteGenerated(ctx context.Context, s series, from exchange.Micro
 }
 
 // deleteGeneratedTrades deletes a block if it is generated. It counts as pruned, so that the node does not fetch it again.
-func (s series) deleteGeneratedTrades(ctx context.Context, tx sqlite.Tx, p span, _ exchange.Micros, g Generated) (int64, error) {
+func (s series) deleteGeneratedTrades(ctx context.Context, tx sqlite.Tx, p span, _ Rows, g Generated) (int64, error) {
 	b, err := s.blockFrom(ctx, tx, p.last)
 	if err != nil || b.row == 0 || !b.isGenerated(g) {
 		return 0, err
@@ -173,14 +194,14 @@ func (s series) deleteGeneratedTrades(ctx context.Context, tx sqlite.Tx, p span,
 	return b.last - b.first + 1, b.delete(ctx, tx)
 }
 
-// deleteGeneratedCandles deletes the generated candles of a block from a time on.
-func (s series) deleteGeneratedCandles(ctx context.Context, tx sqlite.Tx, p span, from exchange.Micros, g Generated) (int64, error) {
+// deleteGeneratedCandles deletes the generated candles of a block that are among the rows.
+func (s series) deleteGeneratedCandles(ctx context.Context, tx sqlite.Tx, p span, r Rows, g Generated) (int64, error) {
 	b, err := s.candleBlockUpTo(ctx, tx, p.last)
 	if err != nil || b.row == 0 {
 		return 0, err
 	}
 	candles, damaged := b.decode(nil)
-	candles = slices.DeleteFunc(candles, func(c exchange.UnitCandle) bool { return c.StartTime >= from && g.IsCandle(s.minutes, &c) })
+	candles = slices.DeleteFunc(candles, func(c exchange.UnitCandle) bool { return r.has(c.StartTime) && g.IsCandle(s.minutes, &c) })
 	switch {
 	case damaged != nil, len(candles) == b.count:
 		return 0, nil

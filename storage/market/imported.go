@@ -115,6 +115,14 @@ func (db *DB) ImportedFiles(ctx context.Context, symbol string) ([]string, error
 	return names, nil
 }
 
+// ForgetImports deletes the records of a symbol's imports, so that its files can be imported again.
+func (db *DB) ForgetImports(ctx context.Context, symbol string) error {
+	return db.file.Update(ctx, sqlite.SyncNormal, func(tx sqlite.Tx) error {
+		_, err := tx.Exec(ctx, "DELETE FROM imported_dumps WHERE symbol = ?", symbol)
+		return err
+	})
+}
+
 // ImportedSymbols returns the sorted symbols of which files were imported.
 func (db *DB) ImportedSymbols(ctx context.Context) ([]string, error) {
 	symbols, err := sqlite.Collect(ctx, db.file, sqlite.ScanText, "SELECT DISTINCT symbol FROM imported_dumps ORDER BY symbol")

@@ -42,6 +42,8 @@ func withAdvice(c *cli.Context, r *load.Request, parts []load.Part, err error) e
 		return command.UsageErrorf(c, "--file %v", err)
 	case errors.As(err, &rules) && r.Rules != nil:
 		return fmt.Errorf("--exchange-info %s: %w", c.String("exchange-info"), rules.Err)
+	case errors.As(err, &rules) && errors.Is(err, load.ErrNoPair):
+		return fmt.Errorf("%s is not known: check the symbol, which needs a coin and its quote asset, as in BTCUSDT", rules.Symbol)
 	case errors.As(err, &rules):
 		return fmt.Errorf("the rules of %s are not known: give them with --exchange-info FILE: %w", rules.Symbol, rules.Err)
 	case errors.As(err, new(*backtest.NoChoiceError)):

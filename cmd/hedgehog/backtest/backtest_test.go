@@ -418,7 +418,7 @@ func TestBacktestErrors(t *testing.T) {
 		{"XRPETH --wallet 5 --book other --data-dir " + dir, program.ExitUsage, `--book "other": XRPETH has no such strategy; see`},
 		{"XRPETH --wallet 5 --compare-live --file " + dump, program.ExitUsage, "--compare-live needs the database of the node, not --file"},
 		{"XRPETH --wallet 5 --data-dir " + holeDir, program.ExitFailure, "backtest XRPETH: trades 501 to 510 of XRPETH are missing (10): fetch them with hedgehog data fill XRPETH"},
-		{"XRPETH LTCETH --data-dir " + dir, program.ExitFailure, "there are no trades of LTCETH in the database of " + dir + ": fetch them with hedgehog data download LTCETH"},
+		{"XRPETH LTCETH --data-dir " + dir, program.ExitFailure, "LTCETH has no prices for most of the period, and their download has failed"},
 		{"XRPETH --candles --file " + dump, program.ExitUsage, "--file " + dump + ": it has trades: leave out --candles"},
 		{"XRPETH --file " + broken, program.ExitFailure, "backtest XRPETH: " + broken + `: line 2: quantity "x": want`},
 		{"XRPETH --exchange-info " + elsewhere + " --file " + dump, program.ExitFailure, "--exchange-info: open " + elsewhere},

@@ -38,16 +38,19 @@ func openComplete(c *cli.Context, db *storage.DB, node *api.Client, r load.Reque
 	if err != nil {
 		return load.Setup{}, err
 	}
-	fetcher, err := data.NewFetcher(c, db, node, symbols)
+	fetcher, err := data.NewFetcher(c, db, node)
 	if err != nil {
 		return load.Setup{}, err
 	}
 	if err := fetcher.SeparateImports(); err != nil {
 		return load.Setup{}, err
 	}
+	if _, err := fetcher.Include(symbols); err != nil {
+		return load.Setup{}, err
+	}
 	m := &completer{c: c, db: db, fetcher: fetcher, request: r, absent: fetcher.Absent()}
 	setup, err := load.Open(c.Context, db, r)
-	if err == nil && node == nil && setup.Generated { // real prices cannot extend them
+	if err == nil && node == nil && setup.Generated { // real prices would replace them
 		if lacking, err := m.lacking(&setup); err != nil || len(lacking) == 0 {
 			return setup, err
 		}
@@ -159,6 +162,13 @@ func (m *completer) missing(setup *load.Setup) ([]api.DownloadRequest, error) {
 	all, err := setup.Missing(m.c.Context, m.db, m.fetcher.Horizon())
 	if err != nil {
 		return nil, err
+	}
+	changed, err := m.fetcher.Include(setup.OtherSymbols())
+	if err != nil {
+		return nil, err
+	}
+	if changed {
+		return m.missing(setup)
 	}
 	var allowed []api.DownloadRequest
 	for _, r := range all {

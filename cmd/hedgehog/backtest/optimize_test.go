@@ -274,7 +274,7 @@ func TestOptimizeOnCandlesOfSeveralSymbols(t *testing.T) {
 	if err := json.Unmarshal([]byte(r.Stdout), &alone); err != nil || !alone.Profit.Equal(w.Base.In.Profit) || !alone.Sharpe.Equal(*w.Base.In.Sharpe) {
 		t.Errorf("a backtest has %v (%v), the trial %s and %s", alone, err, w.Base.In.Profit, w.Base.In.Sharpe)
 	}
-	for command, want := range map[string]string{"XRPUSDT XRPETH": "the same quote asset", "XRPUSDT XRPUSDT": "given twice", "XRPUSDT BTCUSDT": "no candles of BTCUSDT"} {
+	for command, want := range map[string]string{"XRPUSDT XRPETH": "the same quote asset", "XRPUSDT XRPUSDT": "given twice", "XRPUSDT BTCUSDT": "BTCUSDT has no prices"} {
 		if r := run("optimize --param fast=3 " + command); r.Code == program.ExitOK || !strings.Contains(r.Stderr, want) {
 			t.Errorf("%s: exit code %d, errors %q, want %q", command, r.Code, r.Stderr, want)
 		}

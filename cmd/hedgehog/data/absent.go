@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"hedgehog/data/history"
 	"hedgehog/node/api"
 	"hedgehog/storage/atomicfile"
 )
@@ -44,7 +45,7 @@ func (f *Fetcher) AddAbsent(requests []api.DownloadRequest) {
 	all := f.absences()
 	known := len(all)
 	for _, r := range requests {
-		if r.ToUS < f.Horizon().Candles {
+		if time.Since(r.FromUS.Time()) > history.DefaultDownload().ArchiveDelay {
 			all = append(all, absence{r, f.Source(), time.Now()})
 		}
 	}

@@ -56,10 +56,12 @@ func downloadCommand() *cli.Command {
 	}
 }
 
+const baseURLVariable = "HEDGEHOG_BASE_URL"
+
 // BaseURLFlag returns the flag for the address of the archive.
 func BaseURLFlag() cli.Flag {
 	return &cli.StringFlag{Name: "base-url", Usage: "download from the archive or mirror at `URL`, which has data/spot/…",
-		Value: history.Archive, EnvVars: []string{"HEDGEHOG_BASE_URL"}}
+		Value: history.Archive, EnvVars: []string{baseURLVariable}}
 }
 
 func runDownload(c *cli.Context) (err error) {

@@ -42,19 +42,20 @@ type Fetcher struct {
 	checked     bool     // the archive has answered
 }
 
-// NewFetcher returns a Fetcher for a backtest of some symbols on the command's database. node is nil unless one runs on its directory.
-func NewFetcher(c *cli.Context, db *storage.DB, node *api.Client, symbols []string) (*Fetcher, error) {
+// NewFetcher returns a Fetcher for the command's database. node is nil unless one runs on its directory.
+func NewFetcher(c *cli.Context, db *storage.DB, node *api.Client) (*Fetcher, error) {
 	state, err := db.Replicated.RiskState(c.Context)
-	if err != nil {
-		return nil, err
+	return &Fetcher{c: c, db: db, node: node, account: state.Account, fromArchive: node == nil}, err
+}
+
+// Include adds symbols to those of the backtest, and reports whether that has changed the source of the downloads.
+func (f *Fetcher) Include(symbols []string) (changed bool, _ error) {
+	if f.fromArchive || f.account.Money != strategy.Simulated {
+		return false, nil
 	}
-	f := &Fetcher{c: c, db: db, node: node, account: state.Account, fromArchive: node == nil}
-	if f.account.Money != strategy.Simulated {
-		return f, nil
-	}
-	imported, err := db.Market.ImportedSymbols(c.Context)
-	f.fromArchive = f.fromArchive || slices.ContainsFunc(symbols, func(s string) bool { return slices.Contains(imported, s) })
-	return f, err
+	imported, err := f.db.Market.ImportedSymbols(f.c.Context)
+	f.fromArchive = slices.ContainsFunc(symbols, func(s string) bool { return slices.Contains(imported, s) })
+	return f.fromArchive, err
 }
 
 // SeparateImports does for a directory without a running node what a node does when it starts; see storage.DB.SeparateImports.
@@ -75,7 +76,7 @@ func (f *Fetcher) Horizon() load.Horizon {
 	now := time.Now().UTC()
 	h := load.Horizon{Candles: exchange.MicrosOf(now), Rates: exchange.MicrosOf(now)}
 	if f.fromArchive {
-		h.Candles = exchange.CandleStart(h.Candles, 24*60)
+		h.Candles, h.Replaces = exchange.CandleStart(h.Candles, 24*60), f.account.Money == strategy.Simulated
 	}
 	if f.fromArchive || f.hasBinancePrices() {
 		h.Rates = exchange.MicrosOf(time.Date(now.Year(), now.Month(), 1, 0, 0, 0, 0, time.UTC))
@@ -102,22 +103,6 @@ func (f *Fetcher) CanExtend(symbol string) (bool, error) {
 		stored, err := f.db.Market.Extents(f.c.Context, symbol)
 		return len(files) > 0 || len(stored) == 0, err
 	}
-}
-
-// checkOrigin returns an error if a download of a symbol would delete generated prices.
-func (f *Fetcher) checkOrigin(symbol string) error {
-	if f.account.Money != strategy.Simulated || !f.fromArchive {
-		return nil
-	}
-	files, err := f.db.Market.ImportedFiles(f.c.Context, symbol)
-	if err != nil || len(files) > 0 {
-		return err
-	}
-	stored, err := f.db.Market.Extents(f.c.Context, symbol)
-	if len(stored) > 0 {
-		return fmt.Errorf("real prices would replace the generated ones of %s: name another --data-dir", symbol)
-	}
-	return err
 }
 
 // Source names where the downloads come from.
@@ -194,11 +179,6 @@ func (f *Fetcher) archiveConfig() (history.DownloadConfig, error) {
 func (f *Fetcher) Fetch(requests []api.DownloadRequest, wholeMonths bool) (err error) {
 	if f.node != nil {
 		if requests, err = f.withSources(requests); err != nil {
-			return err
-		}
-	}
-	for _, r := range requests {
-		if err := f.checkOrigin(r.Symbol); err != nil {
 			return err
 		}
 	}

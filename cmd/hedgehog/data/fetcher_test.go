@@ -220,6 +220,32 @@ func TestTimeBeforeAListingIsAskedForOnce(t *testing.T) {
 	}
 }
 
+func TestSymbolWithoutRecentCandlesIsAskedForOnce(t *testing.T) {
+	a, dir := newFullArchive(t, "SOLUSDT"), t.TempDir()
+	for _, wantAsked := range []bool{true, false} {
+		r := a.run(t, dir, "backtest OLDUSDT --from 5d")
+		programtest.CheckFailureContains(t, r, program.ExitFailure, "has no candles of OLDUSDT")
+		if strings.Contains(r.Stderr, "downloading") != wantAsked {
+			t.Errorf("want a download: %t, got %s", wantAsked, r.Stderr)
+		}
+	}
+	programtest.CheckFailureContains(t, a.run(t, dir, "backtest SOLUSTD --from 5d"), program.ExitFailure, "check the symbol")
+}
+
+func TestBacktestChoosesTheCandlesThatFit(t *testing.T) {
+	a, dir := newFullArchive(t, "SOLUSDT"), t.TempDir()
+	a.mustBacktest(t, dir, "backtest SOLUSDT --strategy trend --from 2025-03-01 --to 2025-03-09")
+	a.mustBacktest(t, dir, "backtest SOLUSDT --strategy reversion --from 2025-03-01 --to 2025-03-09")
+	if _, notes := a.mustBacktest(t, dir, "backtest SOLUSDT --strategy reversion"); !strings.Contains(notes, "candles of 60 minutes") {
+		t.Errorf("after the longer warm-up of trend: %s", notes)
+	}
+	a.mustBacktest(t, dir, "backtest SOLUSDT --strategy dca --from 2025-03-05 --to 2025-03-08")
+	_, notes := newFullArchive(t).mustBacktest(t, dir, "backtest SOLUSDT --from 2025-03-05 --to 2025-03-08T20:00")
+	if !strings.Contains(notes, "candles of 1 minute") {
+		t.Errorf("beside longer candles that end some hours later: %s", notes)
+	}
+}
+
 func TestBacktestOfTodayNamesTheEndOfTheArchive(t *testing.T) {
 	a := newFullArchive(t, "SOLUSDT")
 	r := a.run(t, t.TempDir(), "backtest SOLUSDT --from "+daysAgo(0).Format(time.DateOnly))

@@ -79,8 +79,12 @@ func TestImportReplacesGeneratedHistory(t *testing.T) {
 		if r.Code != program.ExitOK || !strings.Contains(r.Stdout+r.Stderr, "the generated history of XRPUSDT is replaced") {
 			t.Errorf("%+v", r)
 		}
-		if list := programtest.MustRun(t, "data", "list", "--data-dir", dir); strings.Count(list, "XRPUSDT") != 1 {
-			t.Errorf("stored:\n%s", list)
+		before := daysAgo(8).Format(time.DateOnly)
+		for timeframe, want := range map[string]int{"1h": 48, "15m": 0} {
+			r := programtest.Run(t.Context(), "data", "export", "candles", "--timeframe", timeframe, "--to", before, "--data-dir", dir, "-o", "-")
+			if got := strings.Count(r.Stdout, "XRPUSDT"); got != want {
+				t.Errorf("%d candles of %s, want %d: %s", got, timeframe, want, r.Stderr)
+			}
 		}
 		checkOnlyImports(t, dir)
 	}
@@ -104,22 +108,43 @@ func TestLaterGeneratedPricesStayOutOfBacktests(t *testing.T) {
 	checkOnlyImports(t, dir)
 }
 
-func TestBacktestDeletesNoGeneratedPrices(t *testing.T) {
+// Comparisons with live trading need the trades that a node has recorded.
+func TestDownloadedCandlesReplaceNoRecordedTrades(t *testing.T) {
 	a, dir := newFullArchive(t, "XRPUSDT"), t.TempDir()
 	node, url := startGenerating(t, dir)
 	generate(t, url, "4h", 20)
+	generate(t, url, "1m", 3)
 	node.Stop()
+	db := commandtest.MustOpenDatabase(t, dir)
+	state, err := db.Replicated.RiskState(t.Context())
+	prices, errPrices := sim.ParsePrices(state.Account.ID)
+	rules, errRules := sim.SymbolFor("XRPUSDT")
+	if err := errors.Join(err, errPrices, errRules); err != nil {
+		t.Fatal(err)
+	}
+	source, err := sim.NewGeneratedMarket([]string{rules.Name}, func() time.Time { return daysAgo(2) })
+	if err != nil {
+		t.Fatal(err)
+	}
+	source.Open(prices)
+	events, err := source.TradesFrom(t.Context(), rules.Name, 0, 100)
+	var recorded []exchange.Trade
+	for _, e := range events {
+		recorded = append(recorded, e.Trade())
+	}
+	_, errPut := db.Market.PutTrades(t.Context(), rules.Name, recorded)
+	if err := errors.Join(err, errPut, db.Close()); err != nil {
+		t.Fatal(err)
+	}
 	_, notes := a.mustBacktest(t, dir, "backtest XRPUSDT --strategy trend --set fast=2 --set slow=4 --from 25d")
 	if !strings.Contains(notes, "Generated prices") {
 		t.Errorf("notes %q", notes)
 	}
-	before := programtest.MustRun(t, "data", "list", "--data-dir", dir)
-	r := a.run(t, dir, "backtest XRPUSDT --strategy trend --from 90d")
-	if r.Code != program.ExitFailure || !strings.Contains(r.Stderr, "would replace the generated ones") {
-		t.Errorf("%+v, want a refusal", r)
-	}
-	if after := programtest.MustRun(t, "data", "list", "--data-dir", dir); after != before {
-		t.Errorf("stored\n%s\nwant\n%s", after, before)
+	checkRealPrices(t, a, dir, "backtest XRPUSDT --strategy trend --from 90d --to "+daysAgo(5).Format(time.DateOnly))
+	checkRealPrices(t, a, dir, "backtest XRPUSDT --strategy dca --from 3d") // the generated candles of these days are still stored
+	checkRealPrices(t, a, dir, "backtest XRPUSDT --strategy dca")
+	if out := programtest.MustRun(t, "data", "export", "trades", "--data-dir", dir, "-o", "-"); strings.Count(out, "XRPUSDT") != 100 {
+		t.Errorf("%d recorded trades are left, want 100", strings.Count(out, "XRPUSDT"))
 	}
 }
 
@@ -160,6 +185,18 @@ func TestNodeWithGeneratedPricesTakesRealOnesFromTheArchive(t *testing.T) {
 	checkRealPrices(t, a, dir, "backtest XRPUSDT --from 3d --strategy "+readsEther(t))
 	if asked := a.take(); !slices.ContainsFunc(asked, func(name string) bool { return strings.HasPrefix(name, "ETHUSDT") }) {
 		t.Errorf("asked the archive for %v, want the symbol that the script reads", asked)
+	}
+}
+
+func TestScriptThatReadsRealPricesGetsThemForItsOwnSymbol(t *testing.T) {
+	a, dir := newFullArchive(t, "XRPUSDT", "ETHUSDT", "AVAXUSDT"), t.TempDir()
+	t.Setenv("HEDGEHOG_BASE_URL", a.URL)
+	_, url := startGenerating(t, dir, "--base-url", a.URL)
+	checkRealPrices(t, a, dir, "backtest AVAXUSDT --from 3d --strategy "+readsEther(t))
+	checkRealPrices(t, a, dir, "backtest XRPUSDT --from 3d --strategy "+readsEther(t))
+	programtest.MustRun(t, "data", "download", "AVAXUSDT", "--timeframe", "15m", "--from", "2d", "--node", url) // as the web UI asks
+	if asked := strings.Join(a.take(), " "); !strings.Contains(asked, "AVAXUSDT-15m") {
+		t.Errorf("downloaded %s", asked)
 	}
 }
 
@@ -217,6 +254,22 @@ func TestBacktestSeparatesAMixedDirectory(t *testing.T) {
 		t.Fatal(err)
 	}
 	checkOnlyImports(t, dir)
+}
+
+// Release 0.15 has let generated candles overwrite downloaded ones.
+func TestOverwrittenImportsCountAsGenerated(t *testing.T) {
+	a, dir := newFullArchive(t), t.TempDir()
+	node, url := startGenerating(t, dir)
+	generate(t, url, "1h", 8)
+	node.Stop()
+	db := commandtest.MustOpenDatabase(t, dir)
+	file := market.ImportedDump{Name: "prices.csv", Symbol: "XRPUSDT", Kind: market.KindCandles, Minutes: 60}
+	if err := errors.Join(db.Market.PutImported(t.Context(), file), db.Close()); err != nil {
+		t.Fatal(err)
+	}
+	if _, notes := a.mustBacktest(t, dir, "backtest XRPUSDT --strategy dca"); !strings.Contains(notes, "Generated prices") {
+		t.Errorf("notes %q", notes)
+	}
 }
 
 // A directory can have real recordings under any account: after a replay, a reset or a switch by an early release.

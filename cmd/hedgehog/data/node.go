@@ -74,7 +74,7 @@ func downloadingNode(c *cli.Context) (*api.Client, error) {
 func downloadAllAtNode(c *cli.Context, node *api.Client, configs []history.DownloadConfig) error {
 	const advice = "use --data-dir with another directory"
 	for _, flag := range []string{"quote", "base-url", "exchange", "rest-url", "keep-files"} {
-		if c.IsSet(flag) {
+		if c.IsSet(flag) && (flag != "base-url" || !isSharedMirror(c)) {
 			return command.UsageErrorf(c, "--%s does not work with a running node, which downloads given symbols from its own "+
 				"exchange: %s, also for the backtest", flag, advice)
 		}
@@ -102,6 +102,12 @@ func downloadAllAtNode(c *cli.Context, node *api.Client, configs []history.Downl
 		}
 		return &downloadResult{d, fmt.Sprintf("%s: %d new %s stored", d.Symbol, d.Written, downloaded(config))}, err
 	})
+}
+
+// isSharedMirror reports whether --base-url is from the environment or the configuration file, which a node reads too.
+func isSharedMirror(c *cli.Context) bool {
+	mirror := c.String("base-url")
+	return mirror == os.Getenv(baseURLVariable) || mirror == command.LoadedConfigFile(c).Settings[baseURLVariable].Value
 }
 
 // noteNode says what a node does, unless the command line names the node.

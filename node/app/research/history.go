@@ -60,8 +60,8 @@ func (rs *Research) elsewhere(ctx context.Context, symbol string) (all []api.Sto
 }
 
 // StartDownload starts a download of history from the exchange.
-func (rs *Research) StartDownload(_ context.Context, request api.DownloadRequest) (api.Download, error) {
-	return rs.imports.Start(request)
+func (rs *Research) StartDownload(ctx context.Context, request api.DownloadRequest) (api.Download, error) {
+	return rs.imports.Start(ctx, request)
 }
 
 // Download returns the latest download of a symbol.

@@ -69,7 +69,15 @@ func (d *download) update(change func()) {
 }
 
 // Start starts a download. It returns ErrBusy if the symbol has a running one, or too many others have.
-func (r *Runner) Start(request api.DownloadRequest) (api.Download, error) {
+func (r *Runner) Start(ctx context.Context, request api.DownloadRequest) (api.Download, error) {
+	files, err := r.db.Market.ImportedFiles(ctx, request.Symbol)
+	if err != nil {
+		return api.Download{}, err
+	}
+	isFromArchive := len(files) > 0 && history.AreDownloaded(request.Symbol, files)
+	if r.config.Simulated && isFromArchive && request.Minutes > 0 {
+		request.Archive = true
+	}
 	if err := r.validate(request); err != nil {
 		return api.Download{}, err
 	}
@@ -184,13 +192,7 @@ func (r *Runner) run(ctx context.Context, d *download) {
 
 // fetch gets a download's history from the archive if that has it, and otherwise from the exchange's API.
 func (r *Runner) fetch(ctx context.Context, d *download) (notes []string, err error) {
-	files, err := r.db.Market.ImportedFiles(ctx, d.request.Symbol)
-	if err != nil {
-		return nil, err
-	}
-	isFromArchive := len(files) > 0 && history.AreDownloaded(d.request.Symbol, files)
-	extendsReal := r.config.Simulated && isFromArchive && d.request.Minutes > 0
-	if d.request.Archive || extendsReal {
+	if d.request.Archive {
 		d.store.Replacer = NewReplacer(r.db)
 		notes, err = r.fetchArchive(ctx, d)
 		return append(d.store.Replacer.Notes(), notes...), err

@@ -123,7 +123,7 @@ func start(t *testing.T, archive string, changes ...func(*imports.Config)) *fixt
 
 func (f *fixture) mustStart(t *testing.T, request api.DownloadRequest) {
 	t.Helper()
-	if d, err := f.Start(request); err != nil || d.State != api.DownloadRunning {
+	if d, err := f.Start(t.Context(), request); err != nil || d.State != api.DownloadRunning {
 		t.Fatalf("start: %+v, %v", d, err)
 	}
 }
@@ -263,7 +263,7 @@ func TestDownloadsAreLimitedAndEnd(t *testing.T) {
 	}
 	refused := func(symbol, why string) {
 		t.Helper()
-		if _, err := f.Start(request(symbol)); !errors.Is(err, imports.ErrBusy) || !strings.Contains(err.Error(), why) {
+		if _, err := f.Start(t.Context(), request(symbol)); !errors.Is(err, imports.ErrBusy) || !strings.Contains(err.Error(), why) {
 			t.Errorf("start of %s: %v, want %q", symbol, err, why)
 		}
 	}
@@ -294,7 +294,7 @@ func TestInvalidDownloadsAreRefused(t *testing.T) {
 		{Symbol: "XRPUSDT", FromUS: ago(-time.Hour)}:  "last 20 years",
 		{Symbol: "XRPUSDT", FromUS: from, ToUS: from}: "want a time after from_us",
 	} {
-		if _, err := f.Start(request); err == nil || !strings.Contains(err.Error(), want) {
+		if _, err := f.Start(t.Context(), request); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%+v: %v, want %q", request, err, want)
 		}
 	}

@@ -39,7 +39,7 @@ func (s Store) PutTrades(ctx context.Context, symbol string, trades []exchange.T
 		return 0, fmt.Errorf("%w: this data directory records the aggregate trades of its exchange, and single trades have other ids: use aggTrades files, or another --data-dir", ErrInvalid)
 	}
 	if len(trades) > 0 {
-		if err := s.Replacer.prepare(ctx, symbol, trades[len(trades)-1].Time+1); err != nil {
+		if err := s.Replacer.prepare(ctx, rowKind{symbol, true}, trades[len(trades)-1].Time+1); err != nil {
 			return 0, err
 		}
 	}
@@ -53,7 +53,7 @@ func (s Store) PutAggTrades(ctx context.Context, symbol string, trades []exchang
 		return 0, err
 	}
 	if len(trades) > 0 {
-		if err := s.Replacer.prepare(ctx, symbol, trades[len(trades)-1].Time+1); err != nil {
+		if err := s.Replacer.prepare(ctx, rowKind{symbol, true}, trades[len(trades)-1].Time+1); err != nil {
 			return 0, err
 		}
 	}
@@ -72,7 +72,7 @@ func (s Store) PutCandles(ctx context.Context, candles []exchange.Candle) (int64
 		ends[c.Symbol] = max(ends[c.Symbol], c.StartTime+exchange.Minutes(c.Minutes))
 	}
 	for symbol, end := range ends {
-		if err := s.Replacer.prepare(ctx, symbol, end); err != nil {
+		if err := s.Replacer.prepare(ctx, rowKind{symbol: symbol}, end); err != nil {
 			return 0, err
 		}
 	}
@@ -81,7 +81,7 @@ func (s Store) PutCandles(ctx context.Context, candles []exchange.Candle) (int64
 
 // PutFundingRates stores funding rates and returns how many are new.
 func (s Store) PutFundingRates(ctx context.Context, symbol string, rates []exchange.FundingRate) (int64, error) {
-	if err := s.Replacer.prepare(ctx, symbol, 0); err != nil {
+	if err := s.Replacer.prepare(ctx, rowKind{symbol: symbol}, 0); err != nil {
 		return 0, err
 	}
 	return s.DB.PutFundingRates(ctx, symbol, rates)

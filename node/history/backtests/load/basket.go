@@ -37,11 +37,10 @@ func (r *Request) members(ctx context.Context, db *storage.DB) (*backtest.Basket
 		if r.To > 0 {
 			m.To = min(m.To, r.To)
 		}
-		onlyCandles, err := r.excludeGenerated(ctx, db, &m.Source)
-		if err != nil {
+		if err := r.excludeGenerated(ctx, db, &m.Source); err != nil {
 			return nil, nil, err
 		}
-		if err := m.Source.chooseFinest(ctx, db, m.From, min(m.To, end(c)), !r.Candles && !onlyCandles); err != nil {
+		if err := m.Source.chooseFinest(ctx, db, m.From, min(m.To, end(c)), !r.Candles && !m.Source.OnlyCandles); err != nil {
 			return nil, nil, err
 		}
 		markets = append(markets, m)
@@ -77,7 +76,7 @@ func (r *Request) candidates(ctx context.Context, db *storage.DB) ([]backtest.Ca
 			continue
 		}
 		source := Source{Symbol: name, To: r.To}
-		if _, err := r.excludeGenerated(ctx, db, &source); err != nil {
+		if err := r.excludeGenerated(ctx, db, &source); err != nil {
 			return nil, err
 		}
 		candidate := backtest.Candidate{Symbol: rules}

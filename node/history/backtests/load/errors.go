@@ -48,6 +48,9 @@ func (e *FileError) Error() string {
 
 func (e *FileError) Unwrap() error { return e.Err }
 
+// ErrNoPair is the reason of a RulesError for a name that has neither a known quote asset nor prices.
+var ErrNoPair = errors.New("its name ends with no known quote asset, and it has no prices")
+
 // RulesError is returned if there are no rules for a symbol: the request's lack it, or if it has none, they cannot be
 // found or guessed.
 type RulesError struct {

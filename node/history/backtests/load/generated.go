@@ -27,23 +27,20 @@ func (o *Options) isGenerated(ctx context.Context, db *storage.DB, symbol string
 	return err == nil && !imported, err
 }
 
-// excludeGenerated ends the period of a source with its symbol's imports, if a node generates its later prices. onlyCandles
-// reports whether any trades that it has are generated.
-func (r *Request) excludeGenerated(ctx context.Context, db *storage.DB, s *Source) (onlyCandles bool, _ error) {
+// excludeGenerated ends the period of a source with its symbol's imports, if a simulated exchange has its later prices, and sets
+// OnlyCandles.
+func (r *Request) excludeGenerated(ctx context.Context, db *storage.DB, s *Source) error {
 	if r.repeatsLive() {
-		return false, nil
+		return nil
 	}
 	until, err := db.ImportedUntil(ctx, s.Symbol)
 	if err != nil || until == 0 {
-		return false, err
+		return err
 	}
 	s.To = min(cmp.Or(s.To, until), until)
-	hasTrades, err := db.Market.HasImported(ctx, s.Symbol, 0)
-	if err != nil || hasTrades {
-		return false, err
-	}
-	downloaded, err := db.Market.ImportedTrades(ctx, s.Symbol) // those of the last days come without a file
-	return len(downloaded) == 0, err
+	hasTrades, err := db.HasRealTrades(ctx, s.Symbol)
+	s.OnlyCandles = !hasTrades
+	return err
 }
 
 // generated reports whether any of the markets has generated prices.

@@ -59,7 +59,10 @@ func (s Source) historySources(ctx context.Context, db *storage.DB, minutes int)
 			all = append(all, Source{Minutes: length})
 		}
 	}
-	for _, one := range append(all, Source{Aggregate: s.Aggregate}, Source{Aggregate: !s.Aggregate}) {
+	if !s.OnlyCandles {
+		all = append(all, Source{Aggregate: s.Aggregate}, Source{Aggregate: !s.Aggregate})
+	}
+	for _, one := range all {
 		one.Symbol, one.From, one.To = s.Symbol, s.From, s.To
 		found, err := one.hasTrades(ctx, db)
 		if err != nil {

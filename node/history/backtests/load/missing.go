@@ -27,7 +27,31 @@ const (
 )
 
 // Horizon has the times up to which candles and funding rates can be downloaded.
-type Horizon struct{ Candles, Rates exchange.Micros }
+type Horizon struct {
+	Candles, Rates exchange.Micros
+	// Replaces says that downloads have real prices and the node has generated ones, which therefore count as missing.
+	Replaces bool
+}
+
+// holes is holesIn for candles, but does not count those that a download would replace.
+func (h Horizon) holes(ctx context.Context, db *storage.DB, symbol string, minutes int, p period) ([]period, error) {
+	if !h.Replaces {
+		return holesIn(ctx, db, symbol, market.KindCandles, minutes, p)
+	}
+	until, err := db.ImportedUntil(ctx, symbol)
+	if err != nil {
+		return nil, err
+	}
+	holes, err := holesIn(ctx, db, symbol, market.KindCandles, minutes, p.within(period{0, until}))
+	generated := p.within(period{until, math.MaxInt64})
+	if last := len(holes) - 1; last >= 0 && holes[last].to == generated.from {
+		holes, generated.from = holes[:last], holes[last].from
+	}
+	if generated.length() > 0 {
+		holes = append(holes, generated)
+	}
+	return holes, err
+}
 
 // available returns the part of a period that can be downloaded. A to of 0 is no limit.
 func (h Horizon) available(from, to exchange.Micros) period {
@@ -103,6 +127,15 @@ func (s *Setup) planPart(ctx context.Context, plan *downloadPlan, p *Part, wante
 	if err != nil {
 		return err
 	}
+	if plan.horizon.Replaces {
+		isReal, err := plan.db.HasRealTrades(ctx, symbol)
+		if err != nil {
+			return err
+		}
+		if !isReal {
+			traded = 0
+		}
+	}
 	if s.Candles || 2*traded < wanted.length() {
 		if err := plan.addCandles(ctx, symbol, s.candleMinutes(p), wanted); err != nil {
 			return err
@@ -150,6 +183,18 @@ func (s *Setup) candleMinutes(p *Part) int {
 	}
 }
 
+// OtherSymbols returns the symbols that the strategies read besides their own. Missing finds them.
+func (s *Setup) OtherSymbols() (symbols []string) {
+	for i := range s.Parts {
+		for _, series := range s.Parts[i].series {
+			if series.Symbol != "" && !slices.Contains(symbols, series.Symbol) {
+				symbols = append(symbols, series.Symbol)
+			}
+		}
+	}
+	return symbols
+}
+
 // ShorterMinutes returns the length of the candles that a backtest with a start would download for a part, if it is shorter than
 // that of its stored ones, and otherwise 0. The setup must have been started.
 func (s *Setup) ShorterMinutes(p *Part) int {
@@ -194,7 +239,7 @@ func (r *Request) MissingDays(ctx context.Context, db *storage.DB, h Horizon) (*
 		if !strings.HasSuffix(name, r.Basket.Quote) {
 			continue
 		}
-		holes, err := holesIn(ctx, db, name, market.KindCandles, r.Basket.Minutes, wanted)
+		holes, err := h.holes(ctx, db, name, r.Basket.Minutes, wanted)
 		if err != nil {
 			return nil, err
 		}
@@ -242,7 +287,7 @@ func (d *downloadPlan) addCandles(ctx context.Context, symbol string, minutes in
 			continue
 		}
 		var err error
-		if holes, err = holesIn(ctx, d.db, symbol, market.KindCandles, length, p); err != nil {
+		if holes, err = d.horizon.holes(ctx, d.db, symbol, length, p); err != nil {
 			return err
 		}
 		holes = slices.DeleteFunc(holes, func(hole period) bool { return hole.length() <= tolerated })

@@ -75,6 +75,9 @@ func (s Source) guessRules(ctx context.Context, db *storage.DB) (exchange.Symbol
 	if err != nil {
 		return exchange.Symbol{}, err
 	}
+	if quote == "" && s.Missing != nil {
+		return exchange.Symbol{}, ErrNoPair
+	}
 	if quote == "" {
 		return exchange.Symbol{}, errors.New("its name ends with no known quote asset, and no file has it with a separator, as in BTC-USD.csv")
 	}

@@ -21,6 +21,8 @@ type Source struct {
 	Minutes int
 	// Aggregate selects the aggregate trades of the database.
 	Aggregate bool
+	// OnlyCandles says that the symbol's candles are real, and any stored trades are generated.
+	OnlyCandles bool
 	// Missing is set if the database has nothing for the period. For files, that shows only when they are read.
 	Missing *NoTradesError
 

@@ -20,15 +20,14 @@ var errEnough = errors.New("enough trades")
 
 // chooseStored selects what a backtest reads of a symbol's history in the database.
 func (r *Request) chooseStored(ctx context.Context, db *storage.DB, s *Source) error {
-	onlyCandles, err := r.excludeGenerated(ctx, db, s)
-	if err != nil {
+	if err := r.excludeGenerated(ctx, db, s); err != nil {
 		return err
 	}
 	if r.Candles || !r.OrCandles {
 		return s.chooseStored(ctx, db, r.Candles)
 	}
 	candles := *s
-	if err := s.chooseStored(ctx, db, onlyCandles); err != nil || s.Minutes > 0 {
+	if err := s.chooseStored(ctx, db, s.OnlyCandles); err != nil || s.Minutes > 0 {
 		return err
 	}
 	if err := candles.chooseStored(ctx, db, true); err != nil {
@@ -81,14 +80,14 @@ func (s *Source) chooseStored(ctx context.Context, db *storage.DB, candles bool)
 	case s.To > 0 && s.To <= s.From: // the period begins after the imports
 	case candles:
 		found, err = s.chooseCandles(ctx, db, exchange.StoredMinutes[:])
-	default:
+	case !s.OnlyCandles:
 		found, err = s.chooseTrades(ctx, db)
 	}
 	if err != nil || found {
 		return err
 	}
 	s.Missing = &NoTradesError{Symbol: s.Symbol, Candles: candles}
-	if !candles {
+	if !candles && !s.OnlyCandles {
 		s.Missing.First, s.Missing.Last, err = db.Market.TradePeriod(ctx, s.Symbol)
 	}
 	return err
@@ -137,8 +136,8 @@ func (s Source) hasTrades(ctx context.Context, db *storage.DB) (found bool, err 
 	return found, err
 }
 
-// chooseCandles selects the shortest stored candles in the period. It selects longer candles only if they
-// cover more of it, by more than their length. It reports whether there are any.
+// chooseCandles selects the shortest stored candles in the period. It selects longer candles only if they cover more of it, by
+// more than their length, and than the day by which the archive lags. It reports whether there are any.
 func (s *Source) chooseCandles(ctx context.Context, db *storage.DB, lengths []int) (found bool, err error) {
 	wanted := periodOf(s.From, s.To)
 	var stored []int
@@ -161,29 +160,39 @@ func (s *Source) chooseCandles(ctx context.Context, db *storage.DB, lengths []in
 		if err != nil {
 			return false, err
 		}
-		if !found || longest == 0 || covered > longest+exchange.Minutes(length) {
+		margin := max(exchange.Minutes(length), min(exchange.Day, longest/2))
+		if !found || longest == 0 || covered > longest+margin {
 			s.Minutes, longest, found = length, covered, true
 		}
 	}
 	return found, nil
 }
 
-// fitCandles chooses the stored candles again if they do not divide longer ones that the strategy needs, as with 3m and 5m.
+// fitCandles chooses the stored candles again if they do not divide those that the strategy needs, as with 3m and 5m. Candles that
+// are too long stay unless fitting ones are enough for a test: the result is then invalid, and says how to get them.
 func (s *Source) fitCandles(ctx context.Context, db *storage.DB, needed []strategy.Series) error {
 	if s.Minutes == 0 || len(s.Files) > 0 {
 		return nil
 	}
-	lengths, uneven := slices.Clone(exchange.StoredMinutes[:]), false
+	lengths, shortest := slices.Clone(exchange.StoredMinutes[:]), math.MaxInt
 	for _, series := range needed {
 		if series.Symbol == "" {
-			uneven = uneven || series.Minutes%s.Minutes != 0 && s.Minutes < series.Minutes
+			shortest = min(shortest, series.Minutes)
 			lengths = slices.DeleteFunc(lengths, func(length int) bool { return series.Minutes%length != 0 })
 		}
 	}
-	if !uneven {
+	if slices.Contains(lengths, s.Minutes) {
 		return nil
 	}
-	_, err := s.chooseCandles(ctx, db, lengths)
+	fitting := *s
+	if found, err := fitting.chooseCandles(ctx, db, lengths); err != nil || !found {
+		return err
+	}
+	covered, err := candleTime(ctx, db, s.Symbol, fitting.Minutes, periodOf(s.From, s.To))
+	isEnough := s.From == 0 && covered >= exchange.Minutes(strategy.MaxCandles*shortest)
+	if s.Minutes < shortest || isEnough {
+		s.Minutes = fitting.Minutes
+	}
 	return err
 }
 
