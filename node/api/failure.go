@@ -36,6 +36,8 @@ type Failure struct {
 	Purpose string `json:"purpose"`
 	Text    string `json:"text"`
 	Cause   Cause  `json:"cause,omitempty"`
+	// For an edited order that the user has cancelled and placed anew, the exchange's id of the new one.
+	Order int64 `json:"order_id,omitempty"`
 }
 
 // blocks reports whether the failure keeps a strategy from trading.

@@ -15,7 +15,7 @@ import (
 )
 
 // editsEnd: within a minute, an order that the owner has edited at the exchange has ended, or a warning names the edit. The
-// other rules demand that its successor has the terms that were asked for.
+// other rules demand that its successor has the terms that were asked for. No alert takes an order for one that the owner has moved.
 const editsEnd checkertest.Rule = "edits-end"
 
 var orderEdited = alertKind{alert: `WARNING: order edited SYMBOL: .*SYMBOL/BOOK/`, end: `order edited SYMBOL, BOOK`}
@@ -131,6 +131,11 @@ func (j *judge) asAsked(o ownOrder) ownOrder {
 
 // checkEdits applies editsEnd.
 func (j *judge) checkEdits() {
+	for _, l := range j.alerts() {
+		if strings.Contains(l.text, "you have placed your own") {
+			j.violate(editsEnd, "the owner has placed no resting order, and an alert says: %s", l.text)
+		}
+	}
 	for _, id := range slices.Sorted(maps.Keys(j.edited)) {
 		switch o := j.edited[id]; {
 		case j.excuses(o.book, []alertKind{orderEdited}):

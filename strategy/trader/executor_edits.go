@@ -92,16 +92,24 @@ func (x *executor) cancelEdited(p *position, o *strategy.Order) {
 	x.ledger.save(p)
 }
 
-func (x *executor) noteEdit(p *position, o *strategy.Order, change string) {
-	kind, advice := "a limit order", "To move it, change the strategy's settings"
+// describeOrder names the kind of an order, and says how to move it through Hedgehog.
+func (x *executor) describeOrder(p *position, o *strategy.Order) (kind, advice string) {
 	switch {
 	case o.Type.HasStopPrice():
-		kind, advice = "a stop order", "To move it, use 'hedgehog position set'. For a looser stop than the strategy's, change its settings"
+		return "a stop order", "To move the stop, use 'hedgehog position set'. For a looser one than the strategy's, change its settings"
 	case takesProfit(o):
-		kind, advice = "a take-profit order", "To move it, use 'hedgehog position set'. For a farther target than the strategy's, change its settings"
+		return "a take-profit order", "To move the target, use 'hedgehog position set'. For a farther one than the strategy's, change its settings"
 	case !x.retryOrders:
-		advice = "To move it, cancel it with 'hedgehog order cancel', and place another"
+		return "a limit order", "To move a manual order, cancel it with 'hedgehog order cancel', and place another with Hedgehog"
+	case p.Deal != nil:
+		return "a limit order", "To move a deal's orders, use 'hedgehog position set --set'"
+	default:
+		return "a limit order", "To move the strategy's orders, change its settings"
 	}
+}
+
+func (x *executor) noteEdit(p *position, o *strategy.Order, change string) {
+	kind, advice := x.describeOrder(p, o)
 	outcome := "Hedgehog replaces what is left of it with its own terms. " + advice
 	if !x.exitsApply() {
 		outcome = "It stays so while the exits of the stopped strategy are off"

@@ -47,6 +47,7 @@ func (b Live) Reconcile(now, asOf exchange.Micros, open []exchange.Order) error 
 			b.executor.calls.request(Fills, open[i].ClientID, now)
 		}
 	}
+	b.executor.moves.forget(asOf)
 	b.executor.queryUnlisted(listed, asOf)
 	b.finish(now)
 	return nil
