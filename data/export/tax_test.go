@@ -63,14 +63,14 @@ func TestTaxFormatsOfPerpetuals(t *testing.T) {
 		export.Koinly: `2019-10-11 12:00:00,,,5,USDT,,,,,realized gain,trend,BTCUSDT.P-7-1-profit
 2019-10-11 12:00:00,0.1,BNB,,,,,,,futures fee,trend,BTCUSDT.P-7-1-fee
 2019-10-11 12:00:00,6,USDT,,,,,,,realized gain,trend,BTCUSDT.P-7-2-profit
-2019-10-11 12:00:00,,,0.2,BNB,,,,,fee refund,trend,BTCUSDT.P-7-2-fee
+2019-10-11 12:00:00,,,0.2,BNB,,,,,futures fee,trend,BTCUSDT.P-7-2-fee
 2019-10-11 12:00:00,3,USDT,,,,,,,funding fee,trend,BTCUSDT.P-7-1570795200000000-funding
 2019-10-11 12:00:00,,,4,USDT,,,,,funding fee,trend,BTCUSDT.P-7-1570795200000000-funding
 `,
 		export.CoinTracking: `Derivatives / Futures Profit,5,USDT,,,,,okx,trend,BTCUSDT.P-7-1-profit,2019-10-11 12:00:00
 Other Fee,,,0.1,BNB,,,okx,trend,BTCUSDT.P-7-1-fee,2019-10-11 12:00:00
 Derivatives / Futures Loss,,,6,USDT,,,okx,trend,BTCUSDT.P-7-2-profit,2019-10-11 12:00:00
-Income,0.2,BNB,,,,,okx,trend,BTCUSDT.P-7-2-fee,2019-10-11 12:00:00
+Other Income,0.2,BNB,,,,,okx,trend,BTCUSDT.P-7-2-fee,2019-10-11 12:00:00
 Other Fee,,,3,USDT,,,okx,trend,BTCUSDT.P-7-1570795200000000-funding,2019-10-11 12:00:00
 Other Income,4,USDT,,,,,okx,trend,BTCUSDT.P-7-1570795200000000-funding,2019-10-11 12:00:00
 `,

@@ -16,7 +16,7 @@ type flowKind struct {
 
 var (
 	profitFlow  = flowKind{"profit", "realized gain", "realized gain", "Derivatives / Futures Profit", "Derivatives / Futures Loss"}
-	feeFlow     = flowKind{"fee", "fee refund", "futures fee", "Income", "Other Fee"}
+	feeFlow     = flowKind{"fee", "futures fee", "futures fee", "Other Income", "Other Fee"}
 	fundingFlow = flowKind{"funding", "funding fee", "funding fee", "Other Income", "Other Fee"}
 )
 
