@@ -82,7 +82,7 @@ func (binanceAPI) refusal(err error) *refusal {
 	answer, _ := errors.AsType[*wire.Error](err)
 	return &refusal{
 		code: fmt.Sprintf("%d", answer.Code), message: answer.Message,
-		expired: expired(answer.Code), pricePassed: answer.Code == wire.CodeWouldTrigger,
+		expired: expired(answer.Code), pricePassed: answer.Code == wire.CodeWouldTrigger || answer.Code == wire.CodeTriggerPassed,
 	}
 }
 
@@ -126,7 +126,7 @@ func (s binanceAPI) probe(ctx context.Context, method, path string, params url.V
 // refused reports whether the exchange has refused a request for its content or its time.
 func refused(err error) bool {
 	answer, ok := errors.AsType[*wire.Error](err)
-	return ok && answer.Status == http.StatusBadRequest && answer.Code != wire.CodeUnexpectedResponse &&
+	return ok && answer.Status == http.StatusBadRequest && answer.Code != wire.CodeUnknown &&
 		!errors.Is(err, exchange.ErrUnavailable) && !errors.Is(err, exchange.ErrRateLimited) && !errors.Is(err, exchange.ErrUnauthorized)
 }
 

@@ -2,6 +2,7 @@ package verify_test
 
 import (
 	"bytes"
+	"fmt"
 	"io"
 	"net/http"
 	"strings"
@@ -105,6 +106,49 @@ func TestRefusedKeyOrSettingEndsTheRunWithItsAdvice(t *testing.T) {
 	}
 }
 
+func TestRefusedAccountAtBinanceIsNoDifference(t *testing.T) {
+	const entry, leverage, spot = "/fapi/v1/order", "/fapi/v1/leverage", "/api/v3/order"
+	for _, c := range []struct {
+		path            string
+		code            int
+		message, advice string
+	}{
+		{entry, -4402, "Not available.", "in the account's region"},
+		{entry, -4192, "Forbidden.", "cooling-off period"},
+		{entry, -4411, "Please sign.", "has not signed the agreement"},
+		{entry, -4109, "Inactive.", "transfer any amount"},
+		{entry, -4087, "Only reduce.", "may only reduce"},
+		{entry, -4189, "Only reduce.", "may only reduce"},
+		{entry, -4088, "No orders.", "log in at Binance"},
+		{entry, -4400, "Rules violated.", "wait until it may open positions"},
+		{entry, -4401, "Rules violated.", "position too large"},
+		{entry, -4105, "Only reduce.", "choose another symbol"},
+		{entry, -4061, "Wrong side.", "one-way"},
+		{leverage, -4403, "Too high.", "choose a lower one"},
+		{spot, -2010, "This action is disabled on this account.", "log in at Binance"},
+		{spot, -2010, "This symbol is not permitted for this account.", "choose another one"},
+		{spot, -2010, "Symbol not whitelisted for API key.", "limited to other symbols"},
+	} {
+		t.Run(fmt.Sprint(c.code, " ", c.advice), func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				protocol := "binance-futures"
+				if c.path == spot {
+					protocol = "binance"
+				}
+				f := serve(t, protocol, 2*time.Millisecond, fault.Set{}, 1)
+				f.disturb(func(r *http.Request, send sendFunc) (*http.Response, error) {
+					isRefused := r.Method == http.MethodPost && r.URL.Path == c.path && !r.URL.Query().Has("reduceOnly")
+					if !isRefused {
+						return send(r)
+					}
+					return answer(http.StatusBadRequest, fmt.Sprintf(`{"code":%d,"msg":%q}`, c.code, c.message))
+				})
+				f.wantAdvice(t, c.advice)
+			})
+		})
+	}
+}
+
 // Market exits still pass, so that the run can close its position.
 func TestRefusalDuringARunLeavesNothingOpen(t *testing.T) {
 	const (
@@ -125,6 +169,7 @@ func TestRefusalDuringARunLeavesNothingOpen(t *testing.T) {
 		{"binance", "limit order", http.StatusBadRequest, mayNotTrade, "log in at Binance"},
 		{"binance-futures", "question 3", http.StatusUnauthorized, noRight, "needs Enable Futures"},
 		{"binance-futures", "question 9", http.StatusBadRequest, mayNotTrade, "log in at Binance"},
+		{"binance-futures", "question 3", http.StatusBadRequest, `{"code":-4400,"msg":"Rules violated."}`, "wait until it may open"},
 	} {
 		t.Run(c.protocol+" after "+c.after, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {

@@ -3,6 +3,7 @@ package wire
 import (
 	"fmt"
 	"net/http"
+	"slices"
 	"strings"
 
 	"hedgehog/exchange"
@@ -20,8 +21,12 @@ const (
 	CodeUnexpectedResponse Code = -1006
 	CodeTimeout            Code = -1007
 	CodeBusy               Code = -1008
+	CodeEngineError        Code = -1010 // with the messages of CodeOrderRejected and CodeCancelRejected
 	CodeFilterFailure      Code = -1013
+	CodeOrderComposition   Code = -1014
 	CodeTooManyOrders      Code = -1015
+	CodeShuttingDown       Code = -1016
+	CodeUnsupported        Code = -1020
 	CodeTimestamp          Code = -1021
 	CodeSignature          Code = -1022
 	CodeIllegalChars       Code = -1100
@@ -97,18 +102,14 @@ func (e *Error) Filter() (name string, ok bool) {
 		return "MARKET_LOT_SIZE", true
 	}
 	name, ok = strings.CutPrefix(e.Message, filterFailure)
-	if !ok || e.Code != CodeFilterFailure && e.Code != CodeOrderRejected {
+	if !ok || !slices.Contains([]Code{CodeFilterFailure, CodeOrderRejected, CodeEngineError}, e.Code) {
 		return "", false
 	}
 	return name, true
 }
 
-// As converts an error about the API key to an *exchange.KeyError, and one about a blocked account to an *exchange.ObstacleError.
+// As converts an error about the API key to an *exchange.KeyError.
 func (e *Error) As(target any) bool {
-	if obstacle, ok := target.(**exchange.ObstacleError); ok && e.Message == MessageMayNotTrade {
-		*obstacle = &exchange.ObstacleError{Err: e, Advice: "log in at Binance to see why"}
-		return true
-	}
 	key, ok := target.(**exchange.KeyError)
 	if !ok || !e.Is(exchange.ErrUnauthorized) {
 		return false
@@ -132,23 +133,21 @@ func (e *Error) Is(target error) bool {
 	case exchange.ErrUnknownSymbol:
 		return e.Code == CodeInvalidSymbol
 	case exchange.ErrUnknownOrder:
-		// Only orders without fills are archived.
-		return e.Code == CodeNoSuchOrder || e.Code == CodeOrderArchived || e.Code == CodeOrderIDMismatch || e.Code == CodeCancelRejected && e.Message == MessageUnknownOrder
+		archived := e.Code == CodeOrderArchived && !e.Futures // only orders without fills are
+		missing := e.Code == CodeNoSuchOrder || e.Code == CodeOrderIDMismatch
+		return archived || missing || e.engineSays(CodeCancelRejected, MessageUnknownOrder)
 	case exchange.ErrDuplicateOrder:
-		return e.Code == CodeOrderRejected && e.Message == MessageDuplicate
+		return e.engineSays(CodeOrderRejected, MessageDuplicate)
 	case exchange.ErrInsufficientBalance:
-		return e.Code == CodeOrderRejected && e.Message == MessageInsufficientBalance
+		return e.engineSays(CodeOrderRejected, MessageInsufficientBalance)
 	case exchange.ErrPriceReached:
-		return e.Code == CodeOrderRejected && (e.Message == MessageListPrices || e.Message == MessageWouldTake)
+		return e.engineSays(CodeOrderRejected, MessageListPrices, MessageWouldTake)
 	case exchange.ErrOrderRejected:
 		switch e.Code {
-		case CodeFilterFailure, CodeOrderRejected, CodePrecision, CodeInvalidSide, CodeInvalidSymbol,
-			CodeInvalidOrderType, CodeInvalidTIF, CodeIllegalChars, CodeMandatoryMissing, CodeNotRequired, CodeInvalidParameter,
-			CodeOCOType, CodeBuyLimitAbove, CodeSellLimitBelow, CodeBuyStopBelow, CodeSellStopAbove, CodeBuyProfitAbove, CodeSellProfitBelow,
-			CodeReplacePartly, CodeReplaceFailed:
+		case CodeEngineError, CodeFilterFailure, CodeOrderComposition, CodeUnsupported, CodeOrderRejected, CodeReplacePartly, CodeReplaceFailed:
 			return true
 		}
-		return false
+		return e.Code <= CodeIllegalChars && e.Code >= CodeSellProfitBelow // these are about a request's parameters
 	case exchange.ErrStaleTimestamp:
 		return e.Code == CodeTimestamp
 	case exchange.ErrUnauthorized:
@@ -159,8 +158,14 @@ func (e *Error) Is(target error) bool {
 		// The exchange's firewall answers with status 403.
 		return e.Code == CodeTooManyRequests || e.Code == CodeTooManyOrders || e.Status == 429 || e.Status == 418 || e.Status == 403
 	case exchange.ErrUnavailable:
-		return e.Status >= 500 || e.Code == CodeTimeout || e.Code == CodeBusy || e.Code == CodeDisconnected
+		codes := []Code{CodeDisconnected, CodeUnexpectedResponse, CodeTimeout, CodeBusy, CodeShuttingDown}
+		return e.Status >= 500 || slices.Contains(codes, e.Code)
 	default:
 		return false
 	}
+}
+
+// engineSays reports whether e has one of the matching engine's messages for a code.
+func (e *Error) engineSays(code Code, messages ...string) bool {
+	return (e.Code == code || e.Code == CodeEngineError) && slices.Contains(messages, e.Message)
 }

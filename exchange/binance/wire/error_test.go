@@ -54,7 +54,19 @@ func TestErrorsMatchTheSentinelsOfTheirCodes(t *testing.T) {
 		{"a timeout", wire.Error{Status: 408, Code: -1007}, []error{exchange.ErrUnavailable}},
 		{"a busy exchange", wire.Error{Status: 400, Code: -1008}, []error{exchange.ErrUnavailable}},
 		{"an error of a gateway", wire.Error{Status: 502}, []error{exchange.ErrUnavailable}},
-		{"an unread parameter", wire.Error{Status: 400, Code: -1104}, nil},
+		{"an unread parameter", wire.Error{Status: 400, Code: -1104}, []error{exchange.ErrOrderRejected}},
+		{"an OCO of two limit orders", wire.Error{Status: 400, Code: -1168}, []error{exchange.ErrOrderRejected}},
+		{"an unsupported combination", wire.Error{Status: 400, Code: -1014}, []error{exchange.ErrOrderRejected}},
+		{"an unsupported operation", wire.Error{Status: 400, Code: -1020}, []error{exchange.ErrOrderRejected}},
+		{"a duplicate with the engine's general code", wire.Error{Status: 400, Code: -1010, Message: "Duplicate order sent."},
+			[]error{exchange.ErrDuplicateOrder, exchange.ErrOrderRejected}},
+		{"an unexpected answer of the backend", wire.Error{Status: 400, Code: -1006}, []error{exchange.ErrUnavailable}},
+		{"a service that shuts down", wire.Error{Status: 400, Code: -1016}, []error{exchange.ErrUnavailable}},
+		{"a type that cannot be reduce-only", wire.Error{Status: 400, Code: -2026, Futures: true}, []error{exchange.ErrOrderRejected}},
+		{"locked keys", wire.Error{Status: 400, Code: -2017, Futures: true}, []error{exchange.ErrUnauthorized}},
+		{"a key of the wrong type", wire.Error{Status: 400, Code: -4056, Futures: true}, []error{exchange.ErrUnauthorized}},
+		{"an order that is late at the engine", wire.Error{Status: 400, Code: -5028, Futures: true}, []error{exchange.ErrStaleTimestamp}},
+		{"a ticker without a window", wire.Error{Status: 400, Code: -2016}, nil},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			err := fmt.Errorf("place order: %w", &c.err)

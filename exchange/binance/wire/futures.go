@@ -12,6 +12,7 @@ import (
 
 // The error codes of the futures API that its clients handle.
 const (
+	CodeKeysLocked          Code = -2017
 	CodeBalanceInsufficient Code = -2018
 	CodeMarginInsufficient  Code = -2019
 	CodeWouldTrigger        Code = -2021
@@ -19,11 +20,14 @@ const (
 	CodeLeverageTooLow      Code = -2028 // the last of the rejections from CodeBalanceInsufficient on
 	CodeQuantityTooLarge    Code = -4005
 	CodeSameMarginType      Code = -4046
+	CodeKeyType             Code = -4056
+	CodePublicKey           Code = -4057
 	CodePositionSide        Code = -4061 // the order does not fit the account's position mode
 	CodeDuplicateClientID   Code = -4116
 	CodeReduceOnlyMargin    Code = -4118
 	CodeMinNotional         Code = -4164
 	CodeOutsidePriceBand    Code = -4131 // the book's best price is too far from the mark price for a market order
+	CodeTriggerPassed       Code = -4142 // as CodeWouldTrigger
 	CodeTradesTooOld        Code = -4166
 	CodeEngineTimestamp     Code = -5028 // the receive window has ended before the matching engine
 )
@@ -40,8 +44,11 @@ func (e futuresError) Is(target error) bool {
 		return e.Code == CodeBalanceInsufficient || e.Code == CodeMarginInsufficient
 	case exchange.ErrNoPosition:
 		return e.Code == CodeReduceOnlyRejected || e.Code == CodeReduceOnlyMargin
+	case exchange.ErrUnauthorized:
+		return slices.Contains([]Code{CodeKeysLocked, CodeKeyType, CodePublicKey}, e.Code)
 	case exchange.ErrOrderRejected: // the codes from -4000 on are about filters and execution
-		return e.Code <= CodeBalanceInsufficient && e.Code >= CodeLeverageTooLow || e.Code <= -4000 && e.Code != CodeEngineTimestamp
+		inRange := e.Code <= CodeBalanceInsufficient && e.Code >= CodeLeverageTooLow || e.Code <= -4000
+		return inRange && !e.Is(exchange.ErrStaleTimestamp) && !e.Is(exchange.ErrUnauthorized)
 	case exchange.ErrStaleTimestamp:
 		return e.Code == CodeEngineTimestamp
 	default:
