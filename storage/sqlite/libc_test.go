@@ -13,7 +13,9 @@ import (
 func TestLibcIsTheOneThatTheDriverRequires(t *testing.T) {
 	const libc = "modernc.org/libc"
 	list := func(format, module string) string {
-		out, err := exec.CommandContext(t.Context(), "go", "list", "-m", "-f", format, module).Output()
+		cmd := exec.CommandContext(t.Context(), "go", "list", "-m", "-f", "{{with or .Replace .}}"+format+"{{end}}", module)
+		cmd.Env = append(os.Environ(), "GOPROXY=off")
+		out, err := cmd.Output()
 		if err != nil {
 			t.Fatalf("go list %s: %v", module, err)
 		}
