@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"net/http"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -22,6 +23,11 @@ var refusalScenarios = map[string]futuresScenario{
 		strategyGoesLong, exchangeFails(func(f *binanceserver.Faults) { f.OutsidePriceBand = true }), userCloses,
 		timePasses(6 * time.Second), whySays("counterparty's best price"), noFaults, exchangeHas("0", 0), fillsAre(2),
 	}},
+	"cooling-off period": {steps: steps{
+		routeBecomes(routeCoolingOff), userStarts(false, stopAt046),
+		refusalAdvises("so wait until it ends"), whySays("so wait until it ends"),
+		routeBecomes(routeOpen), timePasses(70 * time.Second), exchangeHas("1000", 1),
+	}},
 	"long ban of the demo account": {critical: []string{"CRITICAL"}, steps: steps{
 		strategyGoesLong, exchangeFails(func(f *binanceserver.Faults) { f.ReadsBannedUntil = time.Now().Add(time.Hour) }),
 		timePasses(3 * time.Minute), userCloses, exchangeHas("0", 0), positionEnds("halt 0.4995"),
@@ -31,6 +37,17 @@ var refusalScenarios = map[string]futuresScenario{
 		exchangeFails(func(f *binanceserver.Faults) { f.StopsForgotten = true }), nodeStarts("n1"),
 		positionEnds("stop_loss -40.48"), timePasses(time.Minute), ordersAreListedOnce,
 	}},
+}
+
+// refusalAdvises waits for the alert about a refused order, and checks its advice.
+func refusalAdvises(advice string) step {
+	const refused = "WARNING: order refused"
+	return func(r *problemRun) {
+		alertArrives(refused)(r)
+		if !slices.ContainsFunc(r.inbox, func(line string) bool { return strings.HasPrefix(line, refused) && strings.Contains(line, advice) }) {
+			r.t.Errorf("alerts %q, want the advice %q", r.inbox, advice)
+		}
+	}
 }
 
 func TestFuturesRefusal(t *testing.T) {

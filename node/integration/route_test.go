@@ -30,6 +30,7 @@ const (
 	routeNoCandles   routeMode = "no candles"        // requests for candles get status 500
 	routeNoBalance   routeMode = "no balance"        // requests for the balance of futures get no answer
 	routeLosesOrders routeMode = "loses orders"      // market orders for futures get status 503, and never arrive
+	routeCoolingOff  routeMode = "cooling-off"       // entries of futures are refused for the account's cooling-off period
 )
 
 const banSeconds = "120"
@@ -135,6 +136,8 @@ func (r *exchangeRoute) RoundTrip(request *http.Request) (*http.Response, error)
 		return nil, request.Context().Err()
 	case r.is(routeLosesOrders) && request.Method == http.MethodPost && request.URL.Path == "/fapi/v1/order":
 		return refuse(http.StatusServiceUnavailable, `{"code":-1007,"msg":"Send status unknown; execution status unknown."}`)
+	case r.is(routeCoolingOff) && isEntry(request):
+		return refuse(http.StatusBadRequest, `{"code":-4192,"msg":"Trade forbidden due to Cooling-off Period."}`)
 	case r.is(routeRejected) && request.URL.Query().Has("signature"):
 		return refuse(http.StatusUnauthorized, `{"code":-2015,"msg":"Invalid API-key, IP, or permissions for action."}`)
 	}
@@ -159,4 +162,9 @@ func (c routedConn) Write(p []byte) (int, error) {
 		return len(p), nil
 	}
 	return c.Conn.Write(p)
+}
+
+// isEntry reports whether a request opens a position at Binance's futures.
+func isEntry(request *http.Request) bool {
+	return request.Method == http.MethodPost && request.URL.Path == "/fapi/v1/order" && !request.URL.Query().Has("reduceOnly")
 }
