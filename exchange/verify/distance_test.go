@@ -86,6 +86,35 @@ func TestFastMarketIsNoDifference(t *testing.T) {
 	})
 }
 
+// A burst of trades drives the OCO far from the price, and the calm market after it would never trigger that one.
+func TestCalmAfterAFastMarketStillTriggersTheOCO(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		f, calm := serve(t, "okx", 250*time.Millisecond, binanceserver.Faults{}, 1), false
+		rules, err := f.engine.Symbol(f.symbol)
+		must(t, err)
+		rules.Filters.TickSize = decimal.New(1, -7)
+		must(t, f.engine.SetSymbol(rules))
+		f.disturb(func(r *http.Request, send sendFunc) (*http.Response, error) {
+			var oco struct {
+				Target float64 `json:"tpTriggerPx,string"`
+				Stop   float64 `json:"slTriggerPx,string"`
+			}
+			isOCO := json.Unmarshal([]byte(newOrder(r)), &oco) == nil && oco.Target > oco.Stop
+			if calm || !isOCO || !strings.Contains(f.soFar(), "question 2") {
+				return send(r)
+			}
+			if calm = oco.Target > oco.Stop*1.01; calm {
+				return send(r)
+			}
+			return answer(http.StatusOK, `{"code":"1","data":[{"sCode":"51280","sMsg":"The price has passed the stop."}]}`)
+		})
+		report, err := f.wantNoDifference(t)
+		if err != nil || !calm || strings.Contains(report, "has not moved") {
+			t.Errorf("error %v; an OCO was far from the price: %t\n%s", err, calm, report)
+		}
+	})
+}
+
 type sendFunc func(*http.Request) (*http.Response, error)
 
 func (f sendFunc) RoundTrip(r *http.Request) (*http.Response, error) { return f(r) }

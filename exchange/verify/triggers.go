@@ -17,6 +17,9 @@ import (
 // triggerWait is how long the market has to reach a trigger price.
 const triggerWait = time.Minute
 
+// renewAfter is how long an OCO waits before a new one replaces it. A fast market can have driven it far from the price.
+const renewAfter = 15 * time.Second
+
 func triggeredOCO(ctx context.Context, s *session) error {
 	return s.withCoins(ctx, func(quantity decimal.Decimal) error {
 		a, orders, err := s.trigger(ctx, quantity)
@@ -134,7 +137,8 @@ func (s *session) freeCoins(ctx context.Context) (decimal.Decimal, error) {
 // trigger places an OCO that sells close to the market on both sides, and waits until it is triggered.
 func (s *session) trigger(ctx context.Context, quantity decimal.Decimal) (a wire.Algo, orders []wire.Order, err error) {
 	id, err := s.placeNear(ctx, quantity)
-	for end := time.Now().Add(triggerWait); err == nil; {
+	placed := time.Now()
+	for end := placed.Add(triggerWait); err == nil; {
 		var done bool
 		done, err = await(ctx, func() (bool, error) {
 			if a, orders, err = s.OKX.Triggered(ctx, id); errors.Is(err, exchange.ErrUnknownOrder) {
@@ -148,8 +152,26 @@ func (s *session) trigger(ctx context.Context, quantity decimal.Decimal) (a wire
 		if err == nil && time.Now().After(end) {
 			err = skipError(fmt.Sprintf("the price has not moved in %s; choose another symbol", triggerWait))
 		}
+		overdue := a.State == wire.StateLive && time.Since(placed) >= renewAfter
+		if err == nil && overdue {
+			id, err = s.renewNear(ctx, id, quantity)
+			placed = time.Now()
+		}
 	}
 	return a, orders, err
+}
+
+// renewNear replaces the OCO whose stop-loss has the id, and returns the new id. It returns the same id if the OCO has been triggered.
+func (s *session) renewNear(ctx context.Context, id int64, quantity decimal.Decimal) (int64, error) {
+	_, err := s.Exchange.CancelOrder(ctx, exchange.OrderRef{Symbol: s.symbol.Name, ID: id, Type: exchange.StopLoss})
+	switch {
+	case errors.Is(err, exchange.ErrUnknownOrder):
+		return id, nil
+	case err != nil:
+		return id, err
+	default:
+		return s.placeNear(ctx, quantity)
+	}
 }
 
 // placeNear returns the id of the OCO's stop-loss. The price can move before it arrives, so each attempt is further from it,
