@@ -44,7 +44,8 @@ func refusalAdvises(advice string) step {
 	const refused = "WARNING: order refused"
 	return func(r *problemRun) {
 		alertArrives(refused)(r)
-		if !slices.ContainsFunc(r.inbox, func(line string) bool { return strings.HasPrefix(line, refused) && strings.Contains(line, advice) }) {
+		advises := func(line string) bool { return strings.HasPrefix(line, refused) && strings.Contains(line, advice) }
+		if !slices.ContainsFunc(r.inbox, advises) {
 			r.t.Errorf("alerts %q, want the advice %q", r.inbox, advice)
 		}
 	}

@@ -144,7 +144,8 @@ func (e *Error) Is(target error) bool {
 		return e.engineSays(CodeOrderRejected, MessageListPrices, MessageWouldTake)
 	case exchange.ErrOrderRejected:
 		switch e.Code {
-		case CodeEngineError, CodeFilterFailure, CodeOrderComposition, CodeUnsupported, CodeOrderRejected, CodeReplacePartly, CodeReplaceFailed:
+		case CodeEngineError, CodeFilterFailure, CodeOrderComposition, CodeUnsupported, CodeOrderRejected,
+			CodeReplacePartly, CodeReplaceFailed:
 			return true
 		}
 		return e.Code <= CodeIllegalChars && e.Code >= CodeSellProfitBelow // these are about a request's parameters
