@@ -93,6 +93,7 @@ func restsLimitSales(ctx context.Context, t *testing.T, f PerpetualFixture) {
 
 // The user's sale of 5 and purchase of 5 let the first trade fill only a part.
 func followsLimitSales(ctx context.Context, t *testing.T, f PerpetualFixture, wait time.Duration) {
+	f.ChangeFaults(func(faults *fault.Set) { faults.LimitExits = sim.LimitExitsStay })
 	_, sale := f.enterWithExits(ctx, t)
 	time.Sleep(wait)
 	must(t, f.TradeByHand(dec("-5")))
@@ -136,6 +137,7 @@ func followsLimitSales(ctx context.Context, t *testing.T, f PerpetualFixture, wa
 }
 
 func leavesLimitSalesHarmless(ctx context.Context, t *testing.T, f PerpetualFixture) {
+	f.ChangeFaults(func(faults *fault.Set) { faults.LimitExits = sim.LimitExitsStay })
 	f.wantRefused(ctx, t, f.sale(), exchange.ErrNoPosition)
 	_, sale := f.enterWithExits(ctx, t)
 	f.Trade("9.4", "1000")
@@ -146,7 +148,6 @@ func leavesLimitSalesHarmless(ctx context.Context, t *testing.T, f PerpetualFixt
 }
 
 func reportsDisplacedSales(ctx context.Context, t *testing.T, f PerpetualFixture) {
-	f.ChangeFaults(func(faults *fault.Set) { faults.LimitExits = sim.LimitExitsYield })
 	_, sale := f.enterWithExits(ctx, t)
 	f.wantUnfilledEnd(ctx, t, sale, func() { f.Trade("9.4", "1000") })
 	f.wantSize(ctx, t, "0")

@@ -67,7 +67,7 @@ func parseOrder(w wire.Order) (order, error) {
 			o.Status, o.ExpiryReason = exchange.Expired, "it would have taken liquidity"
 		case w.CancelSource == wire.CancelRisk:
 			o.Status, o.ExpiryReason = exchange.Expired, "the position had too little margin"
-		case w.CancelSource == wire.CancelReduceOnly:
+		case w.CancelSource == wire.CancelReduceOnly, w.CancelSource == wire.CancelDisplaced:
 			o.Status, o.ExpiryReason = exchange.Expired, "another order has reduced the position"
 		case o.Type == exchange.Market:
 			o.Status = exchange.Expired

@@ -10,15 +10,15 @@ import (
 )
 
 // LimitExits is how resting reduce-only limit orders get along with a position's other exits, with Config.Netting. No exchange
-// documents that completely.
+// documents that completely, so tests can choose other kinds than the default.
 type LimitExits int
 
 // The kinds of LimitExits. With each, a liquidation ends such orders.
 const (
+	// LimitExitsYield ends those that exceed the position after another fill has reduced it, as Binance and OKX do.
+	LimitExitsYield LimitExits = iota
 	// LimitExitsStay ignores them until a trade reaches their price. So they outlive their position, and can reduce the next one.
-	LimitExitsStay LimitExits = iota
-	// LimitExitsYield ends those that exceed the position after another fill has reduced it.
-	LimitExitsYield
+	LimitExitsStay
 	// LimitExitsBlock lets them claim their quantity. A triggered stop or a new reduce-only order fails if it needs any of that.
 	LimitExitsBlock
 )

@@ -150,8 +150,9 @@ func TestCostHasItsBoundInEveryMarket(t *testing.T) {
 		failure   string // in the report; empty: it passes
 		positions int64
 	}{
-		"falling":     {move: steady(-1), positions: 14},
-		"rising":      {move: steady(1), positions: 16},
+		"falling":     {move: steady(-1), positions: 13},
+		"rising":      {move: steady(1), positions: 15},
+		"sales stay":  {move: steady(1), faults: binanceserver.Faults{LimitExits: sim.LimitExitsStay}, positions: 16},
 		"still":       {move: steady(0), failure: "has not reached a stop", positions: 6},
 		"soaring":     {move: steady(2000), failure: "fees could exceed"},
 		"differences": {move: steady(-1), faults: binanceserver.Faults{ExitsBlocked: true}, failure: "DIFFERENT question 5", positions: 2},

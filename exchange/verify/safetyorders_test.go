@@ -125,12 +125,15 @@ func TestEachQuestionAboutSafetyOrdersFindsTheOtherBehaviour(t *testing.T) {
 	}{
 		"as assumed":              {want: passed, report: "they have closed 0.001 and 0.001"},
 		"slow reads":              {faults: fault.Set{AttachLate: second, Hide: second, PositionLag: time.Second}, want: passed},
-		"a sale ends with a stop": {faults: fault.Set{LimitExits: sim.LimitExitsYield}, want: passed, report: "it ends with its position"},
+		"a sale ends with a stop": {want: passed, report: "it ends with its position"},
+		"a sale outlives a stop":  {faults: fault.Set{LimitExits: sim.LimitExitsStay}, want: passed, report: "leftover limit sale: it is "},
 		"a sale blocks the stop": {
 			faults: fault.Set{LimitExits: sim.LimitExitsBlock}, want: blocked, report: "DIFFERENT question 12",
 		},
 		"the later one is refused": {faults: fault.Set{LaterExitRefused: true}, want: blocked, report: "DIFFERENT question 12"},
-		"a leftover sale opens":    {behave: leftoverSaleFills, want: different, report: "DIFFERENT question 14"},
+		"a leftover sale opens": {
+			faults: fault.Set{LimitExits: sim.LimitExitsStay}, behave: leftoverSaleFills, want: different, report: "DIFFERENT question 14",
+		},
 		"an addition ends the first stop": {
 			behave: withStops(2, func(f *venue, stops []sim.Order) { f.cancel(stops[0]) }), want: different, report: "DIFFERENT question 15",
 		},

@@ -166,6 +166,7 @@ func TestDealEndsAtItsTargetAlthoughItsSaleIsRefused(t *testing.T) {
 // The exit that a position has not needed stays, and closes the next one. The journal's checks refuse an entry beside it.
 func TestExitsOfADealDoNotMeetTheNextOne(t *testing.T) {
 	withLadders(t, `,"pause":"0s"`, func(r *ladderRun) {
+		r.server().ChangeFaults(func(f *binanceserver.Faults) { f.LimitExits = sim.LimitExitsStay })
 		r.add(98.9)
 		r.move(101) // the sale leaves the stop
 		r.awaitDeal(1)

@@ -163,7 +163,7 @@ func (r *matrixRun) drawSaleHabit() {
 		case 0, 1:
 			f.LimitExits = sim.LimitExitsBlock
 		case 2:
-			f.LimitExits = sim.LimitExitsYield
+			f.LimitExits = sim.LimitExitsStay
 		case 3:
 			f.LaterExitRefused = true
 		}

@@ -63,6 +63,6 @@ func ladderFaults() []matrixFault {
 	columns := slices.DeleteFunc(perpetualFaults(), func(f matrixFault) bool { return f.replacesScripts() })
 	return append(columns,
 		matrixFault{name: "sale blocks other exits", begin: withSales(sim.LimitExitsBlock)},
-		matrixFault{name: "sale yields to other exits", begin: withSales(sim.LimitExitsYield), quiet: true},
+		matrixFault{name: "sale outlives its position", begin: withSales(sim.LimitExitsStay), quiet: true},
 	)
 }

@@ -63,10 +63,13 @@ const SourceStop = "7"
 // CancelSelfTrade is the cancelSource of an order that would have traded with another one of the account.
 const CancelSelfTrade = "32"
 
-// The cancelSource of an order that OKX has ended for lack of margin, and of a reduce-only one that exceeds its position.
+// CancelRisk is the cancelSource of an order that OKX has ended for lack of margin.
+const CancelRisk = "3"
+
+// The cancelSource of a reduce-only order that exceeds its position: of a new one, and of one that has rested.
 const (
-	CancelRisk       = "3"
 	CancelReduceOnly = "22"
+	CancelDisplaced  = "23"
 )
 
 // CancelPostOnly is the cancelSource of a post-only order that would have taken liquidity.

@@ -21,8 +21,10 @@ const (
 	postOnly   = "GTX"
 	// algoOffset is added to the Engine's id of a stop. Algo ids are a sequence of their own, so they can equal order ids.
 	algoOffset = 2
-	// keepUnfilled is how long queries find an order that has ended without fills.
+	// keepUnfilled is how long after its creation queries find an order that has ended without fills.
 	keepUnfilled = 3 * exchange.Day
+	// keepOrders is how long after its creation they find any order. An open one is still listed, and can be cancelled.
+	keepOrders = 90 * exchange.Day
 )
 
 // AlgoID returns the id of the algo order for a stop of the Engine.
@@ -202,13 +204,26 @@ func (f *futures) ordinary(o sim.Order) (_ sim.Order, exists bool) {
 
 // found returns the orders that queries find in some symbols: the algo orders, and the ordinary ones. Both are sorted by id.
 func (f *futures) found(account string, lagging bool, symbols ...exchange.Symbol) (algos, orders []sim.Order) {
+	algos, orders = f.admitted(account, lagging, symbols...)
+	return slices.DeleteFunc(algos, f.isForgotten), slices.DeleteFunc(orders, f.isForgotten)
+}
+
+// isForgotten reports whether an algo order or an ordinary one is too old for queries.
+func (f *futures) isForgotten(o sim.Order) bool {
+	age := f.micros() - o.Time
+	endedUnfilled := o.Status.Done() && o.ExecutedQuantity.IsZero()
+	return age > keepOrders || endedUnfilled && age > keepUnfilled
+}
+
+// admitted is found with the forgotten orders.
+func (f *futures) admitted(account string, lagging bool, symbols ...exchange.Symbol) (algos, orders []sim.Order) {
 	for _, symbol := range symbols {
 		all := f.engine.AllOrders(account, symbol.Name, sim.OrderQuery{Limit: math.MaxInt})
 		if lagging {
 			all = f.faults.LaggingOrders(account, all)
 		}
 		for _, o := range all {
-			if f.faults.Hidden(o) || o.Status.Done() && o.ExecutedQuantity.IsZero() && f.micros()-o.UpdateTime > keepUnfilled {
+			if f.faults.Hidden(o) {
 				continue
 			}
 			if o.Type.HasStopPrice() && !f.faults.Current().StopsForgotten {
@@ -228,10 +243,10 @@ func (f *futures) found(account string, lagging bool, symbols ...exchange.Symbol
 	return algos, orders
 }
 
-// lookUp returns the newest ordinary or algo order that a request names, or an error.
+// lookUp returns the newest ordinary or algo order that a request names, even a forgotten one, or an error.
 func (f *futures) lookUp(r *request, algo bool, unknown error) (*sim.Order, error) {
 	symbols, _ := r.symbols(f.Server)
-	algos, orders := f.found(r.account, false, symbols...)
+	algos, orders := f.admitted(r.account, false, symbols...)
 	var ref exchange.OrderRef
 	var offset int64
 	if algo {
@@ -250,8 +265,18 @@ func (f *futures) lookUp(r *request, algo bool, unknown error) (*sim.Order, erro
 	return nil, unknown
 }
 
+// query is lookUp without the forgotten orders.
+func (f *futures) query(r *request, algo bool) (*sim.Order, error) {
+	unknown := refuse(wire.CodeNoSuchOrder, wire.MessageNoSuchOrder)
+	o, err := f.lookUp(r, algo, unknown)
+	if err == nil && f.isForgotten(*o) {
+		return nil, unknown
+	}
+	return o, err
+}
+
 func (f *futures) queryOrder(r *request) (any, error) {
-	o, err := f.lookUp(r, false, refuse(wire.CodeNoSuchOrder, wire.MessageNoSuchOrder))
+	o, err := f.query(r, false)
 	if err != nil {
 		return nil, err
 	}
@@ -259,7 +284,7 @@ func (f *futures) queryOrder(r *request) (any, error) {
 }
 
 func (f *futures) queryAlgo(r *request) (any, error) {
-	o, err := f.lookUp(r, true, refuse(wire.CodeNoSuchOrder, wire.MessageNoSuchOrder))
+	o, err := f.query(r, true)
 	if err != nil {
 		return nil, err
 	}

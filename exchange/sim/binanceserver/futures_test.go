@@ -72,6 +72,31 @@ const (
 	stopTwo = "algoType=CONDITIONAL&side=SELL&type=STOP_MARKET&quantity=2&reduceOnly=true&triggerPrice=99&clientAlgoId=stop"
 )
 
+func TestFuturesForgetOrdersByTheirCreation(t *testing.T) {
+	const day, limit = 24 * time.Hour, "type=LIMIT&timeInForce=GTC&quantity=2&"
+	f := openFutures(t, nil)
+	f.expect(t, "POST v1/order", buyTwo+"&newClientOrderId=entry", `"status":"NEW"`)
+	f.expect(t, "POST v1/order", limit+"side=SELL&price=101&reduceOnly=true&newClientOrderId=sale", `"status":"NEW"`)
+	f.expect(t, "POST v1/order", limit+"side=BUY&price=97&newClientOrderId=resting", `"status":"NEW"`)
+	f.expect(t, "POST v1/algoOrder", stopTwo, `"algoStatus":"NEW"`)
+
+	f.clock.Advance(3 * day)
+	must(t, f.tradePerpetual("98"))
+	f.expect(t, "GET v1/order", "origClientOrderId=sale", `"status":"EXPIRED"`)
+	f.clock.Advance(time.Second)
+	f.expect(t, "GET v1/order", "origClientOrderId=sale", "-2013")
+
+	f.clock.Advance(87*day - time.Second)
+	f.expect(t, "GET v1/order", "origClientOrderId=entry", `"status":"FILLED"`)
+	f.clock.Advance(time.Second)
+	f.expect(t, "GET v1/order", "origClientOrderId=entry", "-2013")
+	f.expect(t, "GET v1/algoOrder", "clientAlgoId=stop", "-2013")
+	f.expect(t, "GET v1/order", "origClientOrderId=stop", `"status":"FILLED"`) // the trigger has created it
+	f.expect(t, "GET v1/order", "origClientOrderId=resting", "-2013")
+	f.expect(t, "GET v1/openOrders", "", "resting")
+	f.expect(t, "DELETE v1/order", "origClientOrderId=resting", `"status":"CANCELED"`)
+}
+
 func TestFuturesFaultsRefuseOrders(t *testing.T) {
 	f := openFutures(t, nil)
 	f.expect(t, "POST v1/order", buyTwo, `"status":"NEW"`)

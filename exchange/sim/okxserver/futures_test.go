@@ -85,6 +85,18 @@ func TestOversizedExitsAreRefusedAndStopsCutDownOrFail(t *testing.T) {
 	}
 }
 
+func TestAStopEndsTheLimitSaleWhichIsThenForgotten(t *testing.T) {
+	const saleQuery = "trade/order?" + xperp + "&clOrdId=sale"
+	f := open(t, withPerpetuals)
+	f.post("order", longEntry, "0")
+	f.post("order", longExit+" ordType=limit px=110 sz=40 clOrdId=sale", "0")
+	f.trade("90")
+	f.pass(2 * time.Hour)
+	f.get(saleQuery, "state=canceled cancelSource=23")
+	f.pass(time.Second)
+	f.want(row{"code": f.call("GET", saleQuery, "").code}, "code=51603")
+}
+
 func TestALimitSaleCanBlockTheOtherExits(t *testing.T) {
 	f := open(t, withPerpetuals)
 	f.server.ChangeFaults(func(s *fault.Set) { s.LimitExits = sim.LimitExitsBlock })

@@ -170,7 +170,7 @@ func cancelSource(o sim.Order) string {
 	default:
 		sources := map[sim.ExpiryReason]string{
 			sim.WouldTake: wire.CancelPostOnly, sim.UnfilledFOK: "13", sim.UnfilledIOC: "14", sim.PriceRange: "15",
-			sim.Liquidated: wire.CancelRisk, sim.Displaced: wire.CancelReduceOnly, sim.NoPosition: wire.CancelReduceOnly,
+			sim.Liquidated: wire.CancelRisk, sim.Displaced: wire.CancelDisplaced, sim.NoPosition: wire.CancelReduceOnly,
 		}
 		return cmp.Or(sources[o.ExpiryReason], "0") // by the system
 	}
