@@ -2,6 +2,7 @@ package integration_test
 
 import (
 	"cmp"
+	"fmt"
 	"slices"
 	"testing"
 	"time"
@@ -55,7 +56,7 @@ func TestOrderThatIsEndedAndForgottenDuringAnOutageRaisesNoAlarm(t *testing.T) {
 				c.outage(r)
 				ended := r.contracts.of(sim.JournalExpire)
 				if !r.deal().size.IsZero() || len(ended) != 1 || ended[0].Type != c.forgotten {
-					r.t.Fatalf("the exchange has %v, and has ended %+v; want no position, and the end of a %s order", r.deal(), ended, c.forgotten)
+					r.t.Fatalf("the exchange has %v, and has ended %+v; want only a %s order", r.deal(), ended, c.forgotten)
 				}
 				r.awaitForgetting()
 				r.start("n1")
@@ -75,6 +76,44 @@ func TestOrderThatIsEndedAndForgottenDuringAnOutageRaisesNoAlarm(t *testing.T) {
 			})
 		})
 	}
+}
+
+func TestDealIsClosedAtOnceIfTheUsersPartHasEndedItsSaleDuringAnOutage(t *testing.T) {
+	withLadders(t, `,"pause":"1000h"`, func(r *ladderRun) {
+		time.Sleep(10 * time.Second)
+		r.kill("n1")
+		r.must(r.server().TradeByHand("hedgehog", future, decimal.NewFromFloat(-50*r.sign)))
+		r.awaitForgetting()
+		r.start("n1")
+		r.until("the rest is closed", 20*time.Second, func() bool { return r.deal().size.IsZero() })
+		time.Sleep(3 * time.Minute)
+		r.wantCriticalOnly("CRITICAL: node down")
+		r.finish()
+	})
+}
+
+// From moment 4 on, the node may have cancelled the former sale or stop without having stored their end.
+func TestAdditionIsCompletedAlthoughTheCancelledOrdersAreForgotten(t *testing.T) {
+	forLadders(t, func(t *testing.T, v ladderVariant) {
+		for moment := 4; moment <= additionMoments; moment++ {
+			t.Run(fmt.Sprint(moment), func(t *testing.T) {
+				if testing.Short() && !v.okx {
+					t.Skip("simulates three days for each moment")
+				}
+				inVirtualTime(t, func(t *testing.T) {
+					r := v.open(t, problemCase{}, "")
+					r.killDuringAddition("n1", 98.9, moment)
+					r.awaitForgetting()
+					r.start("n1")
+					r.until("one stop and one sale rest", 20*time.Second, func() bool { return r.deal().rests() })
+					time.Sleep(3 * time.Minute)
+					r.wantCriticalOnly("CRITICAL: node down")
+					r.wantEntries(100, 98.9)
+					r.finish()
+				})
+			})
+		}
+	})
 }
 
 // Binance forgets the former stop and sale as soon as they are cancelled.

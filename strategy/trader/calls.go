@@ -54,6 +54,7 @@ type call struct {
 	alone    bool            // that balance had only the order's coins
 	last     bool            // the order is given up if it is not found once more
 	denials  int             // cancellations for which the exchange has not known the order
+	notOpen  exchange.Micros // when such a denial or a list of open orders has shown that it is not open; 0: none has
 }
 
 const (
@@ -123,6 +124,7 @@ func (c *call) cancelFailed(now exchange.Micros, gone bool) {
 	if gone {
 		c.kind, c.busy, c.at = Query, false, now
 		c.denials++
+		c.notOpen = now
 	} else {
 		c.retry(now)
 	}

@@ -2,19 +2,30 @@ package trader
 
 import "hedgehog/strategy"
 
-// An exchange ends a perpetual's closing orders that find no position, and later forgets those without fills. After an outage, only
-// the position shows what has become of them.
+// An exchange ends a perpetual's closing orders that exceed the position, and later forgets ended orders without fills. After an outage,
+// only the position shows what has become of them.
 
-// hasEndedUnfilled reports whether o, which the query of the call c has not found, need not be waited for: other fills have closed its
-// whole position, and a cancellation has not found it either.
+// hasEndedUnfilled reports whether o, which the query of the call c has not found, need not be waited for: it is not open, and the
+// position lacks no fill. If only the account's position can show that, it has it read.
 func (x *executor) hasEndedUnfilled(p *position, o *strategy.Order, c *call) bool {
-	isClosed := p.Perpetual() && p.Since != 0 && p.Held.IsZero() && !p.buying()
-	hasVanished := o.State == strategy.Open && o.ExecutedQuantity.IsZero() && c.denials > 0
-	if !isClosed || !hasVanished {
+	hasVanished := o.State == strategy.Open && o.ExecutedQuantity.IsZero() && c.notOpen != 0
+	isSettled := p.Perpetual() && p.Since != 0 && !p.buying()
+	if !hasVanished || !isSettled {
 		return false
 	}
-	isOldStop := isStandby(o) && x.now >= o.SendBy+missingFor // a younger one would block entries; see checkStopsLeft
-	return isLimitSale(o) || isOldStop
+	isOld := x.now >= o.SendBy+missingFor
+	if p.Held.IsZero() {
+		return isOld || isLimitSale(o) && c.denials > 0 // a younger stop would block entries; see checkStopsLeft
+	}
+	isReadable := x.shared && x.ledger.positions.ofLot(0) == p
+	if !isOld || !isReadable { // a new order may be open, and not listed yet
+		return false
+	}
+	a := &p.account
+	held, added := p.withStreamed()
+	agrees := a.asked >= c.notOpen && a.size.Equal(held.Add(added))
+	a.wanted = a.wanted || !agrees
+	return agrees
 }
 
 // giveUpForgotten ends an order for which hasEndedUnfilled holds. The exchange may only be slow to list a new one, which would then
