@@ -26,7 +26,7 @@ func TestRejectedOrdersHaveCodesOfExchangeAndChangeNothing(t *testing.T) {
 		"negative price":      {func(r *sim.PlaceRequest) { r.Order.Price = dec("-0.5") }, -1013, "Filter failure: PRICE_FILTER"},
 		"quantity off step":   {func(r *sim.PlaceRequest) { r.Order.Quantity = dec("10.05") }, -1013, "Filter failure: LOT_SIZE"},
 		"below min notional":  {func(r *sim.PlaceRequest) { r.Order.Quantity = dec("9.9") }, -1013, "Filter failure: NOTIONAL"},
-		"far from the market": {func(r *sim.PlaceRequest) { r.Order.Price = dec("2.5001") }, -1013, "Filter failure: PERCENT_PRICE"},
+		"far from the market": {func(r *sim.PlaceRequest) { r.Order.Price = dec("0.6001") }, -1013, "Filter failure: PERCENT_PRICE_BY_SIDE"},
 		"huge exponent":       {func(r *sim.PlaceRequest) { r.Order.Price = decimal.New(1, 1_000_000_000) }, -1111, ""},
 		"tiny exponent":       {func(r *sim.PlaceRequest) { r.Order.Quantity = decimal.New(1, -1_000_000_000) }, -1111, ""},
 		"duplicate client id": {func(r *sim.PlaceRequest) { r.Order.ClientID = "open" }, -2010, "Duplicate order sent."},

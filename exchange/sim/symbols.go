@@ -90,12 +90,11 @@ func newSymbol(name string, tick, step decimal.Decimal) (exchange.Symbol, error)
 		return exchange.Symbol{}, fmt.Errorf("%q is not a valid symbol", name)
 	}
 	if base, quote, ok := exchange.SplitSymbol(name); ok && minNotionals[quote] != "" {
-		five, fifth := decimal.New(5, 0), decimal.New(2, -1)
 		maxQuantity := decimal.New(90_000_000, 0)
 		if tick.Exponent() < -exchange.UnitPlaces { // the coin is worth too little for that
 			maxQuantity = decimal.New(999_999_999_999_999, 0)
 		}
-		return exchange.Symbol{
+		s := exchange.Symbol{
 			Name:                name,
 			Status:              exchange.StatusTrading,
 			BaseAsset:           base,
@@ -103,25 +102,36 @@ func newSymbol(name string, tick, step decimal.Decimal) (exchange.Symbol, error)
 			BaseAssetPrecision:  max(8, -int(step.Exponent())),
 			QuoteAssetPrecision: max(8, -int(tick.Exponent())),
 			Filters: exchange.Filters{
-				MinPrice:           tick,
-				MaxPrice:           decimal.New(1_000_000, 0),
-				TickSize:           tick,
-				MinQuantity:        step,
-				MaxQuantity:        maxQuantity,
-				StepSize:           step,
-				NotionalFilter:     "NOTIONAL",
-				MinNotional:        decimal.RequireFromString(minNotionals[quote]),
-				ApplyMinToMarket:   true,
-				PercentPriceFilter: "PERCENT_PRICE",
-				BidMultiplierUp:    five,
-				BidMultiplierDown:  fifth,
-				AskMultiplierUp:    five,
-				AskMultiplierDown:  fifth,
-				AvgPriceMinutes:    5,
-				MaxNumOrders:       200,
-				MaxNumAlgoOrders:   5,
+				MinPrice:         tick,
+				MaxPrice:         decimal.New(1_000_000, 0),
+				TickSize:         tick,
+				MinQuantity:      step,
+				MaxQuantity:      maxQuantity,
+				StepSize:         step,
+				NotionalFilter:   "NOTIONAL",
+				MinNotional:      decimal.RequireFromString(minNotionals[quote]),
+				ApplyMinToMarket: true,
+				AvgPriceMinutes:  5,
+				MaxNumOrders:     200,
+				MaxNumAlgoOrders: 5,
 			},
-		}, nil
+		}
+		setBand(&s)
+		return s, nil
 	}
 	return exchange.Symbol{}, fmt.Errorf("%s: no built-in rules, its name ends with no known quote asset; give an exchange info that lists it", name)
+}
+
+// setBand gives a spot symbol the price band of Binance's BTCUSDT. A perpetual gets a wide one, since the band of futures spares far orders.
+func setBand(s *exchange.Symbol) {
+	f := &s.Filters
+	if s.Perpetual() {
+		f.PercentPriceFilter = "PERCENT_PRICE"
+		f.BidMultiplierDown, f.BidMultiplierUp = decimal.New(2, -1), decimal.New(5, 0)
+		f.AskMultiplierDown, f.AskMultiplierUp = f.BidMultiplierDown, f.BidMultiplierUp
+		return
+	}
+	f.PercentPriceFilter = "PERCENT_PRICE_BY_SIDE"
+	f.BidMultiplierDown, f.BidMultiplierUp = decimal.New(5, -1), decimal.New(12, -1)
+	f.AskMultiplierDown, f.AskMultiplierUp = decimal.New(8, -1), decimal.New(2, 0)
 }

@@ -21,6 +21,8 @@ const (
 	maxIssues = 40
 	// maxRecent bounds Reports.Last. Further issues can be repeated within the interval.
 	maxRecent = 160
+	// maxReasons bounds Issue.Reasons.
+	maxReasons = 6
 	// settleTime is how long an issue has to be gone before it is solved.
 	settleTime = 30 * time.Second
 	// detectTime is how long a node that has started can take to detect a critical issue again.
@@ -41,6 +43,8 @@ type Issue struct {
 	Reported bool `json:"reported,omitempty"`
 	// Texts is how many texts of the issue people know. Earlier releases did not store it.
 	Texts int `json:"texts,omitempty"`
+	// Reasons has the latest values of api.Issue.Reason since it began. Earlier releases did not store them.
+	Reasons []string `json:"reasons,omitempty"`
 	// Repeated is set if the issue was reported again within the interval. Then its end waits for the interval instead.
 	Repeated bool `json:"repeated,omitempty"`
 
@@ -175,7 +179,32 @@ func (r *Reports) observe(now time.Time, issues []api.Issue) (left int) {
 		}
 		delete(present, idOf(i))
 	}
+	r.noteReasons(issues)
 	return left + len(present)
+}
+
+// noteReasons has an issue reported again if it has a new cause, so that a standing warning hides no other.
+func (r *Reports) noteReasons(issues []api.Issue) {
+	present := make(map[issueID][]string)
+	for _, i := range issues {
+		if id := idOf(i); i.Reason != "" && len(present[id]) < maxReasons {
+			present[id] = append(present[id], i.Reason)
+		}
+	}
+	for n := range r.Issues {
+		i := &r.Issues[n]
+		reasons := present[i.id()]
+		isNew := func(reason string) bool { return !slices.Contains(i.Reasons, reason) }
+		if !slices.ContainsFunc(reasons, isNew) {
+			continue
+		}
+		if len(i.Reasons) > 0 {
+			i.Reported, i.Repeated = false, false
+		}
+		gone := slices.DeleteFunc(slices.Clone(i.Reasons), func(reason string) bool { return slices.Contains(reasons, reason) })
+		all := slices.Concat(gone, reasons)
+		i.Reasons = all[max(0, len(all)-maxReasons):]
+	}
 }
 
 // leastUrgent returns the least urgent issue below a severity, a solved one if possible, or nil.

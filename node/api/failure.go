@@ -36,6 +36,8 @@ type Failure struct {
 	Purpose string `json:"purpose"`
 	Text    string `json:"text"`
 	Cause   Cause  `json:"cause,omitempty"`
+	// A key that tells the failures of one purpose apart. It stays the same while the amounts in the text change.
+	Reason string `json:"reason,omitempty"`
 }
 
 // blocks reports whether the failure keeps a strategy from trading.

@@ -142,7 +142,7 @@ func TestPaymentAboveTheBalanceWarns(t *testing.T) {
 
 func TestBasketWithAStopOutsideThePriceBandWarns(t *testing.T) {
 	withRestorable(t, func(r *restorable) {
-		for want, stop := range []string{"0.7", "0.9"} { // the band ends 80 % below the price
+		for want, stop := range []string{"0.15", "0.25"} { // the band ends 20 % below the price
 			var b api.Basket
 			r.call("POST /baskets/model/start", `{"weights":{"LTC":"0"},"trading":{"budget":"100","stop_loss":"`+stop+`"}}`, &b)
 			if len(b.Warnings) != want {

@@ -1,6 +1,7 @@
 package parts
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"slices"
@@ -35,22 +36,17 @@ func PresentBudgets(ctx context.Context, db *replicated.DB, s replicated.Setting
 	return budgets, nil
 }
 
-// blockerFailures returns the latest blocker of each purpose. A budget that is used up has a purpose of its own.
+// blockerFailures returns the latest blocker of each purpose and reason. A budget that is used up has a purpose of its own.
 func blockerFailures(s *trading.Status) (failures []api.Failure) {
 	book := s.Book
 	if s.UsedUp {
 		failures = append(failures, api.Failure{Book: book, Purpose: api.BudgetUsedUp, Text: trader.ErrUsedUp.Error()})
 	}
 	blockers := slices.DeleteFunc(slices.Clone(s.Blockers), func(b trader.Blocker) bool { return errors.Is(b.Err, trader.ErrUsedUp) })
-	causes := make(map[trader.Purpose]api.Cause)
-	for _, b := range blockers {
-		causes[b.Purpose] = causeOf(book, b)
-	}
-	for i, text := range blockers.ByPurpose() {
-		if text != "" {
-			purpose := trader.Purpose(i)
-			failures = append(failures, api.Failure{Book: book, Purpose: purpose.String(), Text: text, Cause: causes[purpose]})
-		}
+	for _, b := range blockers.Distinct() {
+		failure := api.Failure{Book: book, Purpose: b.Purpose.String(), Text: b.Text(), Cause: causeOf(book, b)}
+		failure.Reason = cmp.Or(string(failure.Cause), b.Reason())
+		failures = append(failures, failure)
 	}
 	return failures
 }

@@ -2,6 +2,7 @@ package parts
 
 import (
 	"fmt"
+	"slices"
 
 	"hedgehog/exchange"
 	"hedgehog/exchange/human"
@@ -16,7 +17,8 @@ import (
 // check its settings against the price, and the command that set them may not have known the fee; see trading.Fees.Check.
 func feeFailures(book *trading.Status, s strategy.Settings, m strategy.Market) []api.Failure {
 	m.Fee, m.Leverage = exchange.FeeFor(m.Symbol.Name), s.Leverage
-	if s.Status != strategy.On || !book.Fee.GreaterThan(m.Fee) || book.Blockers.ByPurpose()[trader.Configuring] != "" {
+	isInvalid := slices.ContainsFunc(book.Blockers, func(b trader.Blocker) bool { return b.Purpose == trader.Configuring })
+	if s.Status != strategy.On || !book.Fee.GreaterThan(m.Fee) || isInvalid {
 		return nil
 	}
 	definition, err := builtin.Find(s.Strategy)

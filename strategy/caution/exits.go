@@ -36,7 +36,7 @@ func OutsideBand(b *strategy.Settings, rules *exchange.Symbol, ownStops bool) (w
 		return nil
 	}
 	one := decimal.New(1, 0)
-	below, above := one.Sub(rules.LowestStop(one)), rules.Filters.AskMultiplierUp.Sub(one)
+	below, above := one.Sub(rules.LowestStop(one)), rules.Reach(exchange.Sell).Sub(one)
 	scriptMayExceed := !b.HasStopLoss() && ownStops && below.LessThan(narrowBand)
 	if b.StopLoss.GreaterThan(below) || scriptMayExceed {
 		warnings = append(warnings, fmt.Sprintf("the exchange accepts stop orders at most %s%% below the price. While a stop of %s is lower, "+
@@ -48,10 +48,10 @@ func OutsideBand(b *strategy.Settings, rules *exchange.Symbol, ownStops bool) (w
 			"is lower, only the node watches it, so it does not sell while no node runs. To avoid that, set a --trailing-stop below %[1]s%%",
 			below.Shift(2), b.Book))
 	}
-	tooHigh := func(s strategy.ProfitStep) bool { return s.Profit.GreaterThan(above) }
-	if above.Sign() > 0 && (b.TakeProfit.GreaterThan(above) || slices.ContainsFunc(b.TakeProfitTable, tooHigh)) {
-		warnings = append(warnings, fmt.Sprintf("the exchange accepts sell orders at most %s%% above the price, so the node watches the "+
-			"take-profit of %s. It does not sell while no node runs", above.Shift(2), b.Book))
+	tooHigh := func(s strategy.ProfitStep) bool { return !s.Profit.LessThan(above) }
+	if above.Sign() > 0 && (!b.TakeProfit.LessThan(above) || slices.ContainsFunc(b.TakeProfitTable, tooHigh)) {
+		warnings = append(warnings, fmt.Sprintf("the exchange's price band holds back sell orders %s%% or more above the price, so the node "+
+			"watches the take-profit of %s until the price is nearer. Until then, it does not sell while no node runs", above.Shift(2), b.Book))
 	}
 	return warnings
 }

@@ -17,7 +17,7 @@ func TestWarningsAboutThePriceBand(t *testing.T) {
 		{"grid", "0.05", "0.5", ""},
 		{"grid", "0", "0", ""},
 		{"grid", "0.15", "0.5", "set a --stop-loss below 10%"},
-		{"grid", "0.05", "1.2", "at most 100% above"},
+		{"grid", "0.05", "1.2", "90% or more above"},
 		{"own@1", "0", "0", "at most 10% below"},
 		{"own@1", "0.05", "0", ""},
 	} {

@@ -76,6 +76,29 @@ func DistantOrders(b *strategy.Settings, limit decimal.Decimal, source MarketSou
 		"Place the orders closer together", limit.Shift(2), human.RoundMoney(refused), human.RoundMoney(b.Budget))}
 }
 
+// FarOrders returns a note if some of the buy orders with which a book begins wait until the price is nearer.
+func FarOrders(b *strategy.Settings, source MarketSource) []string {
+	definition, err := builtin.Find(b.Strategy)
+	if err != nil || !definition.FixedBuyPrices {
+		return nil
+	}
+	market, err := source()
+	if err != nil || market.Price.IsZero() {
+		return nil // other checks report it
+	}
+	reach, far := market.Symbol.Reach(exchange.Buy), 0
+	for _, o := range plannedBuysIn(b, definition, market) {
+		if !o.Price.GreaterThan(market.Price.Mul(reach)) {
+			far++
+		}
+	}
+	if far == 0 {
+		return nil
+	}
+	return []string{fmt.Sprintf("the exchange's price band holds back %s, %s%% or more below the price. A node places each when the "+
+		"price comes nearer, so none of them buys while no node runs", human.Count(far, "buy order"), decimal.New(1, 0).Sub(reach).Shift(2))}
+}
+
 // fallsTo returns how far each order is below the average price of the first position when a falling price reaches it, and below
 // the first purchase. Both are fractions.
 func fallsTo(buys []strategy.TargetOrder) (belowAverage, belowFirst []decimal.Decimal) {
@@ -109,6 +132,11 @@ func plannedBuys(b *strategy.Settings, source MarketSource) []strategy.TargetOrd
 			return nil
 		}
 	}
+	return plannedBuysIn(b, definition, market)
+}
+
+// plannedBuysIn is plannedBuys in a market.
+func plannedBuysIn(b *strategy.Settings, definition *strategy.Definition, market strategy.Market) []strategy.TargetOrder {
 	instance, err := definition.Instance(dca.AtOnce(*b), market)
 	if err != nil {
 		return nil

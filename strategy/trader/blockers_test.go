@@ -93,3 +93,13 @@ func TestKeysOfRefusalsHaveTheExactAmountsOfTheirMessages(t *testing.T) {
 		}
 	}
 }
+
+// latestProblem returns the text of the latest blocker of a purpose, or "".
+func latestProblem(blockers trader.Blockers, purpose trader.Purpose) (text string) {
+	for _, b := range blockers {
+		if b.Purpose == purpose {
+			text = b.Text()
+		}
+	}
+	return text
+}

@@ -16,28 +16,34 @@ const slotDelay = 5 * exchange.Second
 // otherStops are the symbol's orders with a stop price that other books and the user have placed. They take the same
 // few slots at the exchange as those of the book.
 type otherStops struct {
+	otherOrders
+	kept []exchange.Micros // until when free slots are left to other books, earliest first
+}
+
+// otherOrders counts open orders that are not the book's.
+type otherOrders struct {
 	// orders also has those that have ended since the latest Reconcile, because updates can arrive out of order.
-	orders map[int64]otherStop // by the exchange's id
+	orders map[int64]otherOrder // by the exchange's id
 	open   int
-	kept   []exchange.Micros // until when free slots are left to other books, earliest first
 }
 
-type otherStop struct {
-	ended bool
-	at    exchange.Micros // when that became known
+type otherOrder struct {
+	ended    bool
+	at       exchange.Micros // when that became known
+	purchase rankedPurchase  // only of a strategy's open buy order
 }
 
-// note takes the state of a stop order, and reports whether it has freed a slot.
-func (s *otherStops) note(now exchange.Micros, o *exchange.Order) (freed bool) {
+// note takes the state of an order, and reports whether it has freed a slot.
+func (s *otherOrders) note(now exchange.Micros, o *exchange.Order) (freed bool) {
 	ended := o.Status.Done()
 	before, known := s.orders[o.ID]
 	if known && (before.ended || !ended) {
 		return false
 	}
 	if s.orders == nil {
-		s.orders = make(map[int64]otherStop)
+		s.orders = make(map[int64]otherOrder)
 	}
-	s.orders[o.ID] = otherStop{ended: ended, at: now}
+	s.orders[o.ID] = otherOrder{ended: ended, at: now}
 	if !ended {
 		s.open++
 	} else if known {
@@ -47,8 +53,8 @@ func (s *otherStops) note(now exchange.Micros, o *exchange.Order) (freed bool) {
 }
 
 // forget forgets what was known up to a time.
-func (s *otherStops) forget(asOf exchange.Micros) {
-	maps.DeleteFunc(s.orders, func(_ int64, o otherStop) bool {
+func (s *otherOrders) forget(asOf exchange.Micros) {
+	maps.DeleteFunc(s.orders, func(_ int64, o otherOrder) bool {
 		if o.at <= asOf && !o.ended {
 			s.open--
 		}
@@ -56,16 +62,20 @@ func (s *otherStops) forget(asOf exchange.Micros) {
 	})
 }
 
-// noteOther takes the state of an order that no position has, and reports whether it has freed a stop slot.
-func (x *executor) noteOther(o *exchange.Order) (freed bool) {
-	if !o.Type.HasStopPrice() || strings.HasPrefix(o.ClientID, x.prefix+separator) { // the latter saves the parsing below
+// noteOther takes the state of an order that no position has, and reports whether the book may have to act: the order has freed
+// a stop slot, or taken a place that exits need.
+func (x *executor) noteOther(o *exchange.Order) bool {
+	if o.Type == exchange.Market || strings.HasPrefix(o.ClientID, x.prefix+separator) { // the latter saves the parsing below
 		return false
 	}
 	if id, err := ParseOrderID(o.ClientID); err == nil && SameBook(id.Prefix, x.prefix) {
 		return false // a repeated update of an order that the book has replaced
 	}
+	if !o.Type.HasStopPrice() {
+		return x.noteOtherLimit(o)
+	}
 	s, before := &x.others, x.others.open
-	freed = s.note(x.now, o)
+	freed := s.note(x.now, o)
 	switch {
 	case s.open > before && len(s.kept) > 0:
 		s.kept = s.kept[:len(s.kept)-1]
@@ -93,11 +103,13 @@ func (x *executor) expireSlots() exchange.Micros {
 	return Never
 }
 
-// countOthers replaces what was known about other stops before asOf with the orders that were open then.
+// countOthers replaces what was known about other orders before asOf with the orders that were open then.
 func (x *executor) countOthers(asOf exchange.Micros, open []exchange.Order) {
 	kept := x.others.kept // the orders that are counted again take none of them
 	x.others.kept = nil
 	x.others.forget(asOf)
+	x.otherLimits.forget(asOf)
+	x.placesTaken = true
 	for i := range open {
 		if _, o := x.ledger.positions.find(open[i].ClientID); o == nil {
 			x.noteOther(&open[i])

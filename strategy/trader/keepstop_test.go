@@ -69,9 +69,9 @@ func (h *holder) refuse(id string) {
 }
 
 func TestStopBelowTheBandIsPlacedWhenItFits(t *testing.T) {
-	for prices, want := range map[string][]string{ // the band of this symbol begins at 0.2 times the average of five minutes
+	for prices, want := range map[string][]string{ // the band of this symbol begins at 0.8 times the average of five minutes
 		"1 1 0.51": {"BUY MARKET FILLED"},
-		"1 1 " + strings.Repeat("0.51 ", 400) + strings.Repeat("0.3 ", 60): {"BUY MARKET FILLED", "SELL STOP_LOSS NEW stop 0.1"},
+		"1 1 " + strings.Repeat("0.126 ", 400) + strings.Repeat("0.11 ", 100): {"BUY MARKET FILLED", "SELL STOP_LOSS NEW stop 0.1"},
 		"1 1 0.09 0.09": {"BUY MARKET FILLED", "SELL MARKET FILLED"},
 	} {
 		if got := ordersOf(t, &once, func(s *strategy.Settings) { s.StopLoss = d("0.9") }, strings.Fields(prices)...); !slices.Equal(got, want) {

@@ -116,7 +116,7 @@ func TestNoEntryIsSentWithoutItsStopOrAboveItsBudget(t *testing.T) {
 			if strings.Contains(got, "send") || strings.Contains(got, "cancel "+stopID) != c.cancels {
 				t.Errorf("actions %q; want no order, and the stop to be cancelled: %t", got, c.cancels)
 			}
-			if problem := d.Blockers().ByPurpose()[trader.Buying]; !strings.Contains(problem, c.problem) {
+			if problem := latestProblem(d.Blockers(), trader.Buying); !strings.Contains(problem, c.problem) {
 				t.Errorf("problem %q, want %q", problem, c.problem)
 			}
 		})

@@ -9,6 +9,7 @@ import (
 	"hedgehog/exchange"
 	"hedgehog/exchange/decimal"
 	"hedgehog/node/app/service"
+	"hedgehog/storage/replicated"
 	"hedgehog/strategy"
 	"hedgehog/strategy/builtin"
 	"hedgehog/strategy/caution"
@@ -38,6 +39,24 @@ func (st *Settings) admit(ctx context.Context, before, after strategy.Settings, 
 		return fmt.Errorf("%w: %w", service.ErrSettings, err)
 	}
 	return nil
+}
+
+// checkPlaces returns an error if a change of some of a symbol's books adds more orders than the exchange allows.
+func (st *Settings) checkPlaces(stored replicated.Settings, books []strategy.Settings, change json.RawMessage) error {
+	rules, err := st.symbols.Rules(stored.Symbol)
+	if err != nil {
+		return nil // a start needs the rules for other checks too, and a stop must work without them
+	}
+	after := slices.Clone(stored.Books)
+	for _, before := range books {
+		changed, err := before.Merge(change)
+		if err != nil {
+			return err
+		}
+		after = slices.DeleteFunc(after, func(b strategy.Settings) bool { return b.Book == before.Book })
+		after = append(after, changed)
+	}
+	return caution.CheckPlaces(stored.Books, after, &rules)
 }
 
 // resolveTakeProfit returns a change of books in which profit_target replaces a take-profit that stands for it.
