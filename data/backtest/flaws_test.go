@@ -97,19 +97,20 @@ func TestFailedDecisionsWereCountedAsRefusedOrders(t *testing.T) {
 func TestRefusedSaleIsAFlaw(t *testing.T) {
 	for _, tt := range []struct {
 		name, want string
+		refused    bool
 		change     func(*exchange.Filters)
 	}{
-		{"too large", "could not sell at 2001-09-09 01:46 UTC", func(f *exchange.Filters) { f.MaxPrice = d("1.5") }},
-		{"too far from the price to fill", "", func(f *exchange.Filters) { f.AskMultiplierUp = d("1.5") }},
-		{"the purchase is refused", "", func(f *exchange.Filters) { f.MinNotional = d("2000") }},
+		{"too large", "could not sell at 2001-09-09 01:46 UTC", true, func(f *exchange.Filters) { f.MaxPrice = d("1.5") }},
+		{"too far from the price to fill", "", false, func(f *exchange.Filters) { f.AskMultiplierUp = d("1.5") }},
+		{"the purchase is refused", "", true, func(f *exchange.Filters) { f.MinNotional = d("2000") }},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			c := backtest.DefaultConfig(mustSymbol(t, "XRPUSDT"), &holding)
-			c.Settings.TakeProfit = d("0.9")
+			c.Settings.TakeProfit = d("0.8")
 			tt.change(&c.Symbol.Filters)
 			got := mustRun(t, c, backtest.Memory(minuteTrades(t, "1", "1", "1")))
-			if checkFlaw(t, got.Flaws, backtest.RefusedSale, tt.want); got.Refused == 0 {
-				t.Error("no order was refused")
+			if checkFlaw(t, got.Flaws, backtest.RefusedSale, tt.want); got.Refused > 0 != tt.refused {
+				t.Errorf("%d orders were refused, want any: %t", got.Refused, tt.refused)
 			}
 		})
 	}
