@@ -50,7 +50,7 @@ func TestRejectedLimitOrderDoesNotDelayAnExit(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			d := drive(t, func(in *strategy.Input) []strategy.TargetOrder {
 				if p := in.Position(0); p != nil && p.Held.Sign() > 0 {
-					return []strategy.TargetOrder{{Side: exchange.Sell, Price: amount("50")}} // outside of the price band
+					return []strategy.TargetOrder{{Side: exchange.Sell, Price: amount("1.5"), Quantity: amount("1")}} // below the minimum
 				}
 				return buyLots(1)(in)
 			})

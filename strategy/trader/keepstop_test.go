@@ -144,7 +144,7 @@ func TestRefusedStopIsReportedAndRetried(t *testing.T) {
 }
 
 func TestSaleAgainstTheRulesLeavesTheStop(t *testing.T) {
-	for _, sale := range []strategy.TargetOrder{{Quantity: d("1")}, {Price: d("3")}} {
+	for _, sale := range []strategy.TargetOrder{{Quantity: d("1")}, {Price: d("1.5"), Quantity: d("1")}} {
 		h := driveProtected(t)
 		sale.Side = exchange.Sell
 		h.sales = append(h.sales, sale)
