@@ -148,7 +148,7 @@ func TestTradeReachesListenersBeforeTheReportsItCauses(t *testing.T) {
 		cancelReports()
 		cancelTrades()
 	}
-	mustPlace(t, e, request(alice, "c", exchange.Buy, "0.5", "100"))
+	mustPlace(t, e, request(alice, "c", exchange.Buy, "0.45", "100"))
 	mustTrade(t, e, "0.4")
 	if len(seen) != len(want) {
 		t.Errorf("seen %v after the end of the subscriptions", seen[len(want):])

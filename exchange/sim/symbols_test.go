@@ -51,7 +51,8 @@ func TestBuiltInInfoSurvivesEncoding(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if f := read.Symbols[0].Filters; f.NotionalFilter != "NOTIONAL" || f.PercentPriceFilter != "PERCENT_PRICE_BY_SIDE" || f.MaxNumOrders != 200 {
+	f := read.Symbols[0].Filters
+	if f.NotionalFilter != "NOTIONAL" || f.PercentPriceFilter != "PERCENT_PRICE_BY_SIDE" || f.MaxNumOrders != 200 {
 		t.Errorf("filters %+v", f)
 	}
 }

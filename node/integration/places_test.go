@@ -117,7 +117,8 @@ func TestExitsHaveAPlaceAmongTheOrdersOfASymbol(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		r := startProblemRun(t, problemCase{})
 		userSends("PATCH /symbols/XRPUSDT", grid("one", 100))(r)
-		if answer := string(r.request("PATCH /symbols/XRPUSDT", grid("two", 100), http.StatusBadRequest)); !strings.Contains(answer, "levels=90") {
+		answer := string(r.request("PATCH /symbols/XRPUSDT", grid("two", 100), http.StatusBadRequest))
+		if !strings.Contains(answer, "levels=90") {
 			t.Fatalf("the second start answers %s, want advice", answer)
 		}
 		steps{userSends("PATCH /symbols/XRPUSDT", grid("two", 90)), timePasses(70 * time.Second), noAlert("WARNING")}.run(r)
@@ -140,6 +141,24 @@ func TestExitsHaveAPlaceAmongTheOrdersOfASymbol(t *testing.T) {
 			if e.Type == exchange.Limit || e.Type == exchange.Market { // the books compete for the five stop orders
 				t.Errorf("the exchange has rejected %+v", e)
 			}
+		}
+	})
+}
+
+func TestFarSaleIsPlacedAfterItsStrategyWasStopped(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		r := startProblemRun(t, problemCase{})
+		userSends("PATCH /symbols/XRPUSDT", `{"streaming":true,"book":"dca","trading":{"status":"on","budget":"1000",
+			"params":{"profit_target":"1"}}}`)(r)
+		r.awaitWhy("XRPUSDT", `a price above 0\.52\d+ to place its sell order at 1\.00`)
+		steps{userSets("dca", `"status":"stopping"`), timePasses(time.Minute), priceMoves("0.52"), timePasses(5 * time.Minute)}.run(r)
+		if _, sales, _, _ := r.readOrders().count(); sales != 0 {
+			t.Fatalf("%d sales while the price is far", sales)
+		}
+		steps{priceMoves("0.53"), timePasses(3 * time.Second), noAlert("WARNING"), noAlert("CRITICAL")}.run(r)
+		j := r.readOrders()
+		if _, sales, _, _ := j.count(); sales != 1 || len(j.rejected) > 0 {
+			t.Errorf("%d sales and the rejections %+v, want one and none", sales, j.rejected)
 		}
 	})
 }

@@ -57,19 +57,15 @@ func (e *env) waitsForPrice(side exchange.Side, limit decimal.Decimal) bool {
 	return e.mayWaitForPrice(side) && isFar(&e.market.Symbol, side, limit, e.price)
 }
 
-// awaitsPrice reports whether the order of a target has to wait, and sees to it that it is placed later. A built-in strategy is asked
-// again. A script may not repeat a sale, so its position owes that.
+// awaitsPrice reports whether the order of a target has to wait, and sees to it that it is placed later. For a purchase, the strategy is
+// asked again. A sale is owed, since a script may not repeat it, and the user may stop the strategy.
 func (pl *planner) awaitsPrice(p *position, t *strategy.TargetOrder) bool {
 	if !pl.waitsForPrice(t.Side, t.Price) {
 		return false
 	}
-	switch {
-	case t.Side == exchange.Buy:
+	if t.Side == exchange.Buy {
 		pl.farBuys.add(t.Side, t.Price)
-	case p.Last(t.Side, t.Leg).Owed():
-	case !pl.scripted:
-		pl.farSales.add(t.Side, t.Price)
-	default:
+	} else if !p.Last(t.Side, t.Leg).Owed() {
 		pl.oweFarSale(p, *t)
 	}
 	return true
@@ -85,22 +81,15 @@ func (pl *planner) oweFarSale(p *position, t strategy.TargetOrder) {
 	}
 }
 
-// wakeWhenNear lets the strategy decide again when the next far order of its plan can be placed.
+// wakeWhenNear lets the strategy decide again when the next far purchase of its plan can be placed.
 func (pl *planner) wakeWhenNear(w *strategy.Wake) {
-	symbol := &pl.market.Symbol
 	if pl.farBuys.count > 0 {
-		w.Below = decimal.Max(w.Below, nearFrom(symbol, exchange.Buy, pl.farBuys.nearest))
-	}
-	if pl.farSales.count > 0 {
-		above := nearFrom(symbol, exchange.Sell, pl.farSales.nearest)
-		if w.Above.IsZero() || above.LessThan(w.Above) {
-			w.Above = above
-		}
+		w.Below = decimal.Max(w.Below, nearFrom(&pl.market.Symbol, exchange.Buy, pl.farBuys.nearest))
 	}
 }
 
-// withOwedSales returns far with the owed sales that wait for the price.
-func (pl *planner) withOwedSales(far farOrders) farOrders {
+// farSales returns the owed sales that wait for the price.
+func (pl *planner) farSales() (far farOrders) {
 	if !pl.mayOwe {
 		return far
 	}
@@ -118,7 +107,7 @@ func (pl *planner) withOwedSales(far farOrders) farOrders {
 
 // narrowToOwedSales narrows q to the trades at which no owed sale comes within reach.
 func (pl *planner) narrowToOwedSales(q *skipRange) {
-	if owed := pl.withOwedSales(farOrders{}); owed.count > 0 {
+	if owed := pl.farSales(); owed.count > 0 {
 		q.above(nearFrom(&pl.market.Symbol, exchange.Sell, owed.nearest))
 	}
 }
@@ -135,7 +124,7 @@ func (pl *planner) awaitedPrices() (waiting []string) {
 			direction, from, verb, symbol.LimitPrice(side, far.nearest), human.Count(far.count, verb+" order")))
 	}
 	describe(exchange.Buy, "below", pl.farBuys)
-	describe(exchange.Sell, "above", pl.withOwedSales(pl.farSales))
+	describe(exchange.Sell, "above", pl.farSales())
 	return waiting
 }
 
