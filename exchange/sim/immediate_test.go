@@ -68,14 +68,14 @@ func TestTriggeredImmediateOrderDoesNotRest(t *testing.T) {
 	cfg := persistentConfig(t)
 	e := mustOpen(t, cfg)
 	mustTrade(t, e, "0.5")
-	for name, price := range map[string]string{"fills": "0.38", "expires": "0.45"} {
-		r := stop(name, exchange.Sell, exchange.StopLossLimit, "0.4", price, "100")
+	for name, price := range map[string]string{"fills": "0.41", "expires": "0.45"} {
+		r := stop(name, exchange.Sell, exchange.StopLossLimit, "0.43", price, "100")
 		r.Terms.TimeInForce = sim.ImmediateOrCancel
 		mustPlace(t, e, r)
 	}
 	cfg.DataDir = copyDir(t, cfg.DataDir) // the terms survive a restart
 	e = mustOpen(t, cfg)
-	mustTradeOf(t, e, "0.39", "1000")
+	mustTradeOf(t, e, "0.42", "1000")
 	wantOrder(t, e, alice, clientOrder(t, e, "fills").ID, exchange.Filled, "100")
 	if o := clientOrder(t, e, "expires"); o.Status != exchange.Expired || o.ExpiryReason != sim.UnfilledIOC {
 		t.Errorf("order %+v", o)

@@ -122,7 +122,7 @@ func newSymbol(name string, tick, step decimal.Decimal) (exchange.Symbol, error)
 	return exchange.Symbol{}, fmt.Errorf("%s: no built-in rules, its name ends with no known quote asset; give an exchange info that lists it", name)
 }
 
-// setBand gives a spot symbol the price band of Binance's BTCUSDT. A perpetual gets a wide one, since the band of futures spares far orders.
+// setBand gives a spot symbol the price band of Binance's BTCUSDT. A perpetual gets a wide one, as futures accept far orders.
 func setBand(s *exchange.Symbol) {
 	f := &s.Filters
 	if s.Perpetual() {
