@@ -12,7 +12,7 @@ func TestFormerOCORequestPlacesTheSameOrders(t *testing.T) {
 	f.trade(t, 5, "0.0013", "1000", true)
 	for side, prices := range map[string]string{
 		"SELL": "&price=0.0015&stopPrice=0.0012",
-		"BUY":  "&price=0.0012&stopPrice=0.0015&stopLimitPrice=0.0016&stopLimitTimeInForce=GTC",
+		"BUY":  "&price=0.0012&stopPrice=0.0015&stopLimitPrice=0.00155&stopLimitTimeInForce=GTC",
 	} {
 		got := f.signed(t, "POST", "/api/v3/order/oco", "symbol=XRPETH&quantity=100&limitClientOrderId=limit-"+side+"&stopClientOrderId=stop-"+side+"&side="+side+prices)
 		if !strings.Contains(got.body, `"listOrderStatus":"EXECUTING"`) {
@@ -23,7 +23,7 @@ func TestFormerOCORequestPlacesTheSameOrders(t *testing.T) {
 	for _, o := range f.engine.OpenOrders("hedgehog", "") {
 		orders = append(orders, fmt.Sprintf("%s %s %s %s", o.ClientID, o.Type, o.Price, o.StopPrice))
 	}
-	for _, want := range []string{"limit-SELL LIMIT_MAKER 0.0015 0", "stop-SELL STOP_LOSS 0 0.0012", "limit-BUY LIMIT_MAKER 0.0012 0", "stop-BUY STOP_LOSS_LIMIT 0.0016 0.0015"} {
+	for _, want := range []string{"limit-SELL LIMIT_MAKER 0.0015 0", "stop-SELL STOP_LOSS 0 0.0012", "limit-BUY LIMIT_MAKER 0.0012 0", "stop-BUY STOP_LOSS_LIMIT 0.00155 0.0015"} {
 		if !slices.Contains(orders, want) {
 			t.Errorf("orders %q, want %q", orders, want)
 		}
