@@ -218,7 +218,12 @@ func TestLossOfOneMemberResizedTheDealOfAnother(t *testing.T) {
 func TestBasketWaitsForTheShareThatAnotherDealUses(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		r := startProblemRun(t, problemCase{others: []string{"ADAUSDT"}})
-		r.exchange.changeRules(t, func(s *exchange.Symbol) { s.Filters.AskMultiplierDown = decimal.New(2, -1) }) // room for the stops
+		for _, name := range []string{"XRPUSDT", "ADAUSDT"} {
+			s, err := r.exchange.engine.Symbol(name)
+			r.must(err)
+			s.Filters.AskMultiplierDown = decimal.New(2, -1) // room for the stops
+			r.must(r.exchange.engine.SetSymbol(s))
+		}
 		const trading = `{"strategy":"dca","budget":"208","stop_loss":"0.25","pause":"0s"}`
 		closes := func(symbol string) step {
 			return steps{userSends("POST /positions/close", `{"symbol":"`+symbol+`","book":"deals","number":0}`), timePasses(time.Minute)}.run
