@@ -49,7 +49,8 @@ func (m move) apply(r *problemRun, pause time.Duration) exchange.OrderRef {
 
 func TestAnOrderThatTheUserCancelsAndPlacesAnewIsNamed(t *testing.T) {
 	const both, lost = "Hedgehog has placed its order again, so both rest", "the position has lost its stop order"
-	stopsDCA := [2]string{"PATCH /symbols/SYMBOL", `{"book":"dca","trading":{"stop_loss":"0.3"}}`}
+	stopsDCA := [2]string{"PATCH /symbols/SYMBOL", `{"book":"dca","trading":{"strategy":"dca","status":"on","budget":"200",
+		"stop_loss":"0.15","params":{"safety_orders":"1","deviation":"0.05","profit_target":"0.2"}}}`}
 	bid, offer := move{exchange.Buy, limitTypes, "0.95"}, move{exchange.Sell, limitTypes, "1.05"}
 	stop := move{exchange.Sell, stopTypes, "0.95"}
 	for _, okx := range []bool{false, true} {
@@ -64,7 +65,7 @@ func TestAnOrderThatTheUserCancelsAndPlacesAnewIsNamed(t *testing.T) {
 			what, advice string
 		}{
 			"safety order":     {onSpot(okx, runsDCA), bid, 1, both, "position set --set"},
-			"sale with a stop": {onSpot(okx, runsDCA, stopsDCA), offer, 1 - 2*displaced, sold, "position set"},
+			"sale with a stop": {onSpot(okx, stopsDCA), offer, 1 - 2*displaced, sold, "position set"},
 			"stop":             {onSpot(okx, buysCoins, setsStop), stop, 1 - displaced, sold, "position set"},
 			"manual purchase":  {onSpot(okx, bids), bid, 0, "What it buys belongs to no position", "order cancel"},
 			"perpetual's stop": {problemCase{okx: okx, futures: true, history: 3 * time.Minute, given: steps{strategyGoesLong}},

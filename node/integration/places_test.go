@@ -125,6 +125,9 @@ func TestExitsHaveAPlaceAmongTheOrdersOfASymbol(t *testing.T) {
 		if buys, _, _, _ := r.readOrders().count(); buys != 190 {
 			t.Fatalf("%d buy orders, want 190", buys)
 		}
+		const basket = `{"symbols":["XRPUSDT"],"hold":1,"trading":{"strategy":"dca","budget":"1000"}}`
+		r.wantAnswer("POST /baskets/deals/start", basket, http.StatusBadRequest, "only 190 fit")
+		r.wantAnswer("POST /orders", `{"symbol":"XRPUSDT","side":"BUY","quantity":"101"}`, http.StatusConflict, "kept for sales and stops")
 		for i := range 20 {
 			steps{foreignOrder(fmt.Sprint("own", i), exchange.Buy, "0.3"), timePasses(time.Second)}.run(r)
 		}
@@ -160,5 +163,14 @@ func TestFarSaleIsPlacedAfterItsStrategyWasStopped(t *testing.T) {
 		if _, sales, _, _ := j.count(); sales != 1 || len(j.rejected) > 0 {
 			t.Errorf("%d sales and the rejections %+v, want one and none", sales, j.rejected)
 		}
+	})
+}
+
+func TestBasketSaysWhatThePriceBandHoldsBack(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		r := startProblemRun(t, problemCase{})
+		r.wantAnswer("POST /baskets/deals/start", `{"symbols":["XRPUSDT"],"hold":1,"trading":{"strategy":"dca","budget":"1000",
+			"params":{"profit_target":"1","safety_orders":"4","deviation":"0.15","step_scale":"1","volume_scale":"1"}}}`,
+			http.StatusOK, "holds back 2 buy orders", "holds back sell orders")
 	})
 }

@@ -13,10 +13,13 @@ import (
 // orderParams has the parameter that sets the number of limit orders, for each built-in strategy that has several.
 var orderParams = map[string]string{"grid": "levels", "naive": "chunks", "dca": "safety_orders"}
 
-// mostOrders returns how many limit orders a running book can have open. The orders of scripts are not known, and count as one.
-func mostOrders(b *strategy.Settings) int {
-	if b.Status != strategy.On || b.Strategy == manual.Name {
+// mostOrders returns how many limit orders a book can have open. The orders of scripts are not known, and count as one.
+func mostOrders(b *strategy.Settings, positions map[string]int) int {
+	if b.Strategy == manual.Name {
 		return 0
+	}
+	if b.Status != strategy.On {
+		return positions[b.Book]
 	}
 	if safetyOrders, ok := builtin.Param(b, "safety_orders"); ok {
 		return int(safetyOrders.IntPart()) + 1 // and the sale
@@ -25,17 +28,18 @@ func mostOrders(b *strategy.Settings) int {
 }
 
 // CheckPlaces returns an error if a change adds orders that do not fit into a symbol. before and after are all its books.
-func CheckPlaces(before, after []strategy.Settings, rules *exchange.Symbol) error {
+// positions has the number of open positions by book, since those of a stopped strategy keep their sales.
+func CheckPlaces(before, after []strategy.Settings, positions map[string]int, rules *exchange.Symbol) error {
 	former, excess := make(map[string]int), -rules.OrderPlaces()
 	for i := range before {
-		former[before[i].Book] = mostOrders(&before[i])
+		former[before[i].Book] = mostOrders(&before[i], positions)
 	}
 	var added int
 	var grown *strategy.Settings
 	var counts []string
 	for i := range after {
 		b := &after[i]
-		orders := mostOrders(b)
+		orders := mostOrders(b, positions)
 		excess += orders
 		added += orders - former[b.Book]
 		if orders > former[b.Book] {
@@ -48,7 +52,7 @@ func CheckPlaces(before, after []strategy.Settings, rules *exchange.Symbol) erro
 	if rules.OrderPlaces() == 0 || excess <= 0 || added <= 0 {
 		return nil
 	}
-	advice := "stop one of the others, or choose another symbol"
+	advice := "stop one of the others and close its positions, or choose another symbol"
 	name := orderParams[grown.Strategy]
 	if value, ok := builtin.Param(grown, name); ok && int(value.IntPart())-excess >= fewestOrders {
 		advice = fmt.Sprintf("give %s --set %s=%d or fewer, %s", grown.Book, name, int(value.IntPart())-excess, advice)

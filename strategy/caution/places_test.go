@@ -30,8 +30,13 @@ func TestOnlyAChangeThatAddsOrdersNeedsPlaces(t *testing.T) {
 		{grids(100, 100), grids(100, 100), "<nil>"},
 		{grids(100, 100), grids(100, 95), "<nil>"},
 	} {
-		if got := fmt.Sprint(caution.CheckPlaces(c.before, c.after, rules)); !strings.Contains(got, c.want) {
+		if got := fmt.Sprint(caution.CheckPlaces(c.before, c.after, nil, rules)); !strings.Contains(got, c.want) {
 			t.Errorf("from %d to %d books: %s, want %s", len(c.before), len(c.after), got, c.want)
 		}
+	}
+	books := grids(100, 100)
+	books[0].Status = strategy.Off
+	if got := fmt.Sprint(caution.CheckPlaces(books[:1], books, map[string]int{"g0": 97}, rules)); !strings.Contains(got, "levels=93") {
+		t.Errorf("beside a stopped grid with 97 sales: %s, want levels=93", got)
 	}
 }

@@ -71,6 +71,9 @@ func (b Control) Request(now exchange.Micros, r strategy.Request) ([]Requested, 
 	before := b.plan.orders
 	err = b.ask(strategy.Event{Kind: strategy.Requested, Request: &r})
 	orders := b.planner.requested(b.plan.orders, before)
+	if err == nil && len(orders) == 0 { // a refused purchase has no position
+		err = b.executor.refusal
+	}
 	if n := len(orders); r.ID != "" && n > 0 {
 		b.ledger.addReceipt(strategy.Receipt{ID: r.ID, Terms: r.Terms(), Position: orders[n-1].Position, Order: orders[n-1].ClientID})
 	}

@@ -47,3 +47,24 @@ func TestTakeProfitBeyondTheBandIsPlacedWhenThePriceIsNear(t *testing.T) {
 		t.Errorf("orders %q, want a purchase and its take-profit", got)
 	}
 }
+
+// The band accepts stops down to 0.8 times the price, so one at 0.9 cannot be placed again above 1.125.
+func TestSaleDoesNotCostAStopThatCannotReturn(t *testing.T) {
+	for name, digest := range map[string]string{"built-in": "", "script": "digest"} {
+		definition := &strategy.Definition{Name: "far", Digest: digest, Prototype: new(farSeller),
+			New: func(strategy.Market, strategy.Params) (strategy.Strategy, error) {
+				return &farSeller{once: digest != ""}, nil
+			}}
+		rise := "1 1 1 " + strings.Repeat("1.55 ", 400) + strings.Repeat("2.9 ", 400)
+		for prices, want := range map[string][]string{
+			"1 1 1":          {"BUY MARKET FILLED", "SELL STOP_LOSS NEW stop 0.9"}, // at once
+			rise:             {"BUY MARKET FILLED", "SELL STOP_LOSS NEW stop 0.9"},
+			rise + "3 3.1 3": {"BUY MARKET FILLED", "SELL STOP_LOSS CANCELED stop 0.9", "SELL LIMIT FILLED at 3"},
+		} {
+			got := ordersOf(t, definition, func(s *strategy.Settings) { s.StopLoss = d("0.1") }, strings.Fields(prices)...)
+			if !slices.Equal(got, want) {
+				t.Errorf("%s, prices up to %s: orders %q, want %q", name, prices[len(prices)-5:], got, want)
+			}
+		}
+	}
+}

@@ -57,15 +57,36 @@ func (e *env) waitsForPrice(side exchange.Side, limit decimal.Decimal) bool {
 	return e.mayWaitForPrice(side) && isFar(&e.market.Symbol, side, limit, e.price)
 }
 
+// costsStop reports whether a limit sale would take the place of a stop order that the band no longer accepts. The sale then waits
+// until the band does, or until the price reaches its limit.
+func (pl *planner) costsStop(p *position, limit decimal.Decimal) bool {
+	rests := pl.retryOrders && !pl.perpetual && limit.GreaterThan(pl.price)
+	if !rests || !p.hasOrder(exchange.Sell, strategy.StopLeg) {
+		return false
+	}
+	rules := pl.exits()
+	return rules.wantsStop(p) && rules.belowBand(rules.stopPrice(p))
+}
+
+// saleAwaitsPrice reports whether a position's sale at a limit has to wait.
+func (pl *planner) saleAwaitsPrice(p *position, limit decimal.Decimal) bool {
+	return pl.waitsForPrice(exchange.Sell, limit) || pl.costsStop(p, limit)
+}
+
+// hasFarSale reports whether a sale of the position is out of reach.
+func (pl *planner) hasFarSale(p *position) bool {
+	return pl.mayOwe && p.has(func(o *strategy.Order) bool { return isOwedSale(o) && pl.waitsForPrice(exchange.Sell, o.AskedPrice()) })
+}
+
 // awaitsPrice reports whether the order of a target has to wait, and sees to it that it is placed later. For a purchase, the strategy is
 // asked again. A sale is owed, since a script may not repeat it, and the user may stop the strategy.
 func (pl *planner) awaitsPrice(p *position, t *strategy.TargetOrder) bool {
-	if !pl.waitsForPrice(t.Side, t.Price) {
-		return false
-	}
-	if t.Side == exchange.Buy {
+	switch {
+	case t.Side == exchange.Buy && pl.waitsForPrice(t.Side, t.Price):
 		pl.farBuys.add(t.Side, t.Price)
-	} else if !p.Last(t.Side, t.Leg).Owed() {
+	case t.Side == exchange.Buy || !pl.saleAwaitsPrice(p, t.Price):
+		return false
+	case !p.Last(t.Side, t.Leg).Owed():
 		pl.oweFarSale(p, *t)
 	}
 	return true
@@ -88,27 +109,30 @@ func (pl *planner) wakeWhenNear(w *strategy.Wake) {
 	}
 }
 
-// farSales returns the owed sales that wait for the price.
-func (pl *planner) farSales() (far farOrders) {
+// owedSales yields the limits of the owed sales, each with its position.
+func (pl *planner) owedSales(yield func(*position, decimal.Decimal) bool) {
 	if !pl.mayOwe {
-		return far
+		return
 	}
 	for _, p := range pl.ledger.positions.open {
 		for i := range p.Orders {
-			o := &p.Orders[i]
-			isDue := isOwedSale(o) && p.followsPlan()
-			if isDue && pl.waitsForPrice(exchange.Sell, o.AskedPrice()) {
-				far.add(exchange.Sell, o.AskedPrice())
+			isDue := isOwedSale(&p.Orders[i]) && p.followsPlan()
+			if isDue && !yield(p, p.Orders[i].AskedPrice()) {
+				return
 			}
 		}
 	}
-	return far
 }
 
-// narrowToOwedSales narrows q to the trades at which no owed sale comes within reach.
+// narrowToOwedSales narrows q to the trades at which all owed sales that wait for a price keep waiting. exitRules.narrow has the
+// price at which a stop is back in the band.
 func (pl *planner) narrowToOwedSales(q *skipRange) {
-	if owed := pl.farSales(); owed.count > 0 {
-		q.above(nearFrom(&pl.market.Symbol, exchange.Sell, owed.nearest))
+	for p, limit := range pl.owedSales {
+		if pl.waitsForPrice(exchange.Sell, limit) {
+			q.above(nearFrom(&pl.market.Symbol, exchange.Sell, limit))
+		} else if pl.costsStop(p, limit) {
+			q.upTo(limit)
+		}
 	}
 }
 
@@ -123,8 +147,17 @@ func (pl *planner) awaitedPrices() (waiting []string) {
 		waiting = append(waiting, fmt.Sprintf("a price %s %s to place its %s order at %s (the exchange's price band holds back %s)",
 			direction, from, verb, symbol.LimitPrice(side, far.nearest), human.Count(far.count, verb+" order")))
 	}
+	var farSales farOrders
+	for p, limit := range pl.owedSales {
+		if pl.waitsForPrice(exchange.Sell, limit) {
+			farSales.add(exchange.Sell, limit)
+		} else if pl.costsStop(p, limit) {
+			waiting = append(waiting, fmt.Sprintf("a price of %s to sell position %d (a sell order would replace its stop order, "+
+				"which the exchange's price band no longer accepts)", limit, p.Number))
+		}
+	}
 	describe(exchange.Buy, "below", pl.farBuys)
-	describe(exchange.Sell, "above", pl.farSales())
+	describe(exchange.Sell, "above", farSales)
 	return waiting
 }
 

@@ -3,6 +3,7 @@ package control
 import (
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"slices"
 
@@ -41,22 +42,31 @@ func (st *Settings) admit(ctx context.Context, before, after strategy.Settings, 
 	return nil
 }
 
-// checkPlaces returns an error if a change of some of a symbol's books adds more orders than the exchange allows.
-func (st *Settings) checkPlaces(stored replicated.Settings, books []strategy.Settings, change json.RawMessage) error {
-	rules, err := st.symbols.Rules(stored.Symbol)
+// checkPlaces returns an error if changed books of a symbol would have more orders than the exchange allows.
+func (st *Settings) checkPlaces(ctx context.Context, symbol string, changed ...strategy.Settings) error {
+	rules, err := st.symbols.Rules(symbol)
 	if err != nil {
 		return nil // a start needs the rules for other checks too, and a stop must work without them
 	}
-	after := slices.Clone(stored.Books)
-	for _, before := range books {
-		changed, err := before.Merge(change)
+	stored, err := st.db.Replicated.Settings(ctx, symbol)
+	if err != nil && !errors.Is(err, replicated.ErrUnknownSymbol) {
+		return err
+	}
+	after, positions := slices.Clone(changed), make(map[string]int)
+	for _, b := range stored.Books {
+		state, _, err := st.db.Replicated.Book(ctx, symbol, b.Book)
 		if err != nil {
 			return err
 		}
-		after = slices.DeleteFunc(after, func(b strategy.Settings) bool { return b.Book == before.Book })
-		after = append(after, changed)
+		positions[b.Book] = state.Totals.Positions
+		if !slices.ContainsFunc(changed, func(c strategy.Settings) bool { return c.Book == b.Book }) {
+			after = slices.Insert(after, len(after)-len(changed), b)
+		}
 	}
-	return caution.CheckPlaces(stored.Books, after, &rules)
+	if err := caution.CheckPlaces(stored.Books, after, positions, &rules); err != nil {
+		return fmt.Errorf("%s: %w: %w", symbol, service.ErrSettings, err)
+	}
+	return nil
 }
 
 // resolveTakeProfit returns a change of books in which profit_target replaces a take-profit that stands for it.
