@@ -389,6 +389,9 @@ func (r *ownerRun) openMarket() error {
 		}
 		f := &s.Filters
 		f.TickSize, f.MinPrice, f.StepSize, f.MinQuantity, f.MaxNumAlgoOrders = decimal.New(1, -2), decimal.New(1, -2), decimal.New(1, -3), decimal.New(1, -3), 100
+		if r.history.protocol == binanceSpot { // stopsHold wants every stop at the exchange; the matrix has a band that refuses some
+			f.AskMultiplierDown = decimal.New(2, -1)
+		}
 		if coin == "BNB" { // so that fees leave less than its position would sell
 			f.StepSize = decimal.New(1, -5)
 		}
