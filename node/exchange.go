@@ -112,7 +112,7 @@ func (n *Node) importsConfig(traits exchange.MarketTraits) imports.Config {
 	return imports.Config{
 		DataDir: n.config.DataDir, Traits: traits, ArchiveURL: archive, UserAgent: n.exchange.Config.UserAgent,
 		MaxFile: imports.MaxFile, Unlimited: n.exchange.Generated, Now: n.env.Now,
-		Simulated: n.exchange.Generated || n.exchange.Simulated, BinancePrices: registry.HasBinancePrices(n.exchange.Name),
+		Simulated: n.exchange.Generated || n.exchange.Simulated, ArchivedPrices: registry.HasArchivedPrices(n.exchange.Name),
 		Room: func() int64 { return n.env.RoomForImports(n.config.DataDir) },
 	}
 }

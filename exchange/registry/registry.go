@@ -186,8 +186,8 @@ func PriceSource(name string) string {
 	}
 }
 
-// HasBinancePrices reports whether an exchange has the trades of Binance's spot market or futures.
-func HasBinancePrices(name string) bool {
+// HasArchivedPrices reports whether an exchange has the prices of the archive that backtests use: Binance's spot market or futures.
+func HasArchivedPrices(name string) bool {
 	source := PriceSource(name)
 	return source == "binance" || source == "binance-futures"
 }

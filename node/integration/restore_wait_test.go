@@ -12,14 +12,14 @@ import (
 	"hedgehog/node/api"
 )
 
-// atBothSpotMarkets runs a test in which dca has bought XRP at 0.5, with a stop-loss of 20 %.
+// atBothSpotMarkets runs a test in which dca has bought XRP at 0.5, with a stop-loss of 15 %.
 func atBothSpotMarkets(t *testing.T, test func(r *problemRun)) {
 	for symbol, okx := range map[string]bool{"XRPUSDT": false, "XRP-USDT": true} {
 		t.Run(symbol, func(t *testing.T) {
 			inVirtualTime(t, func(t *testing.T) {
 				r := startProblemRun(t, problemCase{okx: okx, configure: withBackups})
 				time.Sleep(5 * time.Second)
-				userSends("POST /symbols/start", `{"symbols":["`+symbol+`"],"trading":{"strategy":"dca","budget":"500","stop_loss":"0.2"}}`)(r)
+				userSends("POST /symbols/start", `{"symbols":["`+symbol+`"],"trading":{"strategy":"dca","budget":"500","stop_loss":"0.15"}}`)(r)
 				time.Sleep(15 * time.Second)
 				test(r)
 			})

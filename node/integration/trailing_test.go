@@ -37,7 +37,8 @@ func (m *testExchange) takeStopSlots(t *testing.T, symbol string, price int64) {
 	for i := range 4 {
 		stop := exchange.OrderRequest{Symbol: symbol, ClientID: fmt.Sprint("slot", i), Side: exchange.Buy, Type: exchange.StopLoss,
 			StopPrice: decimal.New(price, 0), Quantity: decimal.New(20, 0).Div(decimal.New(price, 0))}
-		if _, err := m.engine.Place(sim.PlaceRequest{Account: "hedgehog", Order: stop}); err != nil {
+		noBand := new(exchange.Filters)
+		if _, err := m.engine.Place(sim.PlaceRequest{Account: "hedgehog", Order: stop, Filters: noBand}); err != nil {
 			t.Fatal(err)
 		}
 	}

@@ -9,6 +9,7 @@ import (
 
 	"hedgehog/data/backtest"
 	"hedgehog/exchange"
+	"hedgehog/exchange/exchangetest"
 	"hedgehog/exchange/sim"
 	"hedgehog/strategy"
 	"hedgehog/strategy/script"
@@ -28,6 +29,7 @@ func tradeBy(t *testing.T, source, prices string) (orders, printed []string) {
 	if err != nil {
 		t.Fatal(err)
 	}
+	exchangetest.WidenBand(&symbol)
 	c := backtest.DefaultConfig(symbol, d)
 	c.Settings.Budget, c.Commission = strategytest.D("100"), strategytest.D("0")
 	c.Order = func(o exchange.Order) error {
@@ -166,7 +168,7 @@ def decide(m):
         m.memory["t"] = m.time
         m.memory["n"] = m.memory.get("n", -1) + 1
     return buy(spend = 0.02, leg = `+leg+")"))
-		c.Settings.Params, c.Settings.StopLoss = nil, strategytest.D("0.5")
+		c.Settings.Params, c.Settings.StopLoss = nil, strategytest.D("0.15")
 		trades := make([]exchange.Trade, 251)
 		for i := range trades {
 			trades[i] = exchange.Trade{ID: int64(i + 1), Time: exchange.Micros(28_000_050+i) * minute, Price: 100_000, Quantity: 1e12}

@@ -84,7 +84,7 @@ func (f *Fetcher) Horizon() load.Horizon {
 	return h
 }
 
-func (f *Fetcher) hasBinancePrices() bool { return registry.HasBinancePrices(f.account.Exchange) }
+func (f *Fetcher) hasBinancePrices() bool { return registry.HasArchivedPrices(f.account.Exchange) }
 
 // CanExtend reports whether a download would have the same source as the stored history of a symbol. That is never so after an
 // import of other files than the archive's.

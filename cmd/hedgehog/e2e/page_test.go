@@ -18,6 +18,10 @@ import (
 
 	"hedgehog/cmd/hedgehog/command/commandtest"
 	"hedgehog/cmd/hedgehog/program/programtest"
+	"hedgehog/exchange"
+	"hedgehog/exchange/binance/wire"
+	"hedgehog/exchange/exchangetest"
+	"hedgehog/exchange/sim"
 	"hedgehog/node/web/browsertest"
 )
 
@@ -174,10 +178,10 @@ func proxyTo(t *testing.T, node string) string {
 }
 
 // runOnNewNode runs a browser script on a single node with one symbol.
-func runOnNewNode(t *testing.T, script, symbol string) {
+func runOnNewNode(t *testing.T, script, symbol string, exchangeFlags ...string) {
 	t.Helper()
 	browsertest.Script(t.Context(), t, pageSources, "") // skips the test if the page cannot be tested
-	c := openRandomMarket(t, []string{symbol})
+	c := openRandomMarket(t, []string{symbol}, exchangeFlags...)
 	c.startCluster("n1")
 	c.runScript(script, map[string]any{})
 }
@@ -215,7 +219,13 @@ func TestAGridStartsFromItsForm(t *testing.T) {
 	if testing.Short() {
 		t.Skip("lasts about half a minute")
 	}
-	runOnNewNode(t, "gridstart.mjs", "BTCUSDT")
+	symbol, err := sim.SymbolFor("BTCUSDT")
+	exchangetest.WidenBand(&symbol) // the stop price is half of the price
+	info, errInfo := wire.MarshalExchangeInfo(sim.InfoFor([]exchange.Symbol{symbol}))
+	if err != nil || errInfo != nil {
+		t.Fatal(err, errInfo)
+	}
+	runOnNewNode(t, "gridstart.mjs", symbol.Name, "--exchange-info", commandtest.WriteFile(t, "info.json", string(info)))
 }
 
 // TestDialogsShowEffects changes the settings of held positions in a browser.

@@ -25,7 +25,7 @@ func TestCommandsShowTheResultsOfABasket(t *testing.T) {
 	}
 	at("status --wait 60s")
 	at("strategy add", script)
-	at("basket start pairs --strategy hold --symbols ETH,SOL --budget 600 --hold 2 --stop-loss 30%")
+	at("basket start pairs --strategy hold --symbols ETH,SOL --budget 600 --hold 2 --stop-loss 15%")
 	n.await("both purchases", func() bool {
 		r, err := n.client.Results(t.Context(), api.ResultsQuery{Book: "pairs"})
 		return err == nil && r.Live != nil && r.Live.Open == 2

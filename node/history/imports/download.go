@@ -114,7 +114,7 @@ func (r *Runner) validate(request api.DownloadRequest) error {
 		return fmt.Errorf("%w: to_us %d: want a time after from_us %d", ErrInvalid, request.ToUS, request.FromUS)
 	case request.Archive && request.Minutes == 0:
 		return fmt.Errorf("%w: archive is for candles: give minutes", ErrInvalid)
-	case request.Archive && !r.config.Simulated && !r.config.BinancePrices:
+	case request.Archive && !r.config.Simulated && !r.config.ArchivedPrices:
 		return fmt.Errorf("%w: Binance's archive does not have the prices of this node's exchange: leave out archive", ErrInvalid)
 	}
 	isArchived := request.Archive || r.isArchivedPerpetual(request.Symbol)
@@ -314,7 +314,7 @@ func filled(p history.FillProgress) float64 {
 func (r *Runner) fetchArchive(ctx context.Context, d *download) (notes []string, err error) {
 	config := history.DefaultDownload()
 	config.Symbol, config.From, config.To = d.request.Symbol, max(d.request.FromUS, exchange.MicrosOf(history.ArchiveStart)), d.request.ToUS
-	config.Archive, config.BaseURL = cmp.Or(r.config.Traits.Archive, exchange.BinanceArchive), r.config.ArchiveURL
+	config.Archive, config.BaseURL = cmp.Or(r.config.Traits.Archive, config.Archive), r.config.ArchiveURL
 	config.UserAgent, config.Now = r.config.UserAgent, r.config.Now
 	config.Dir = filepath.Join(r.config.DataDir, "downloads")
 	if config.Minutes = d.request.Minutes; config.Minutes > 0 {

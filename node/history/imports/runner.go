@@ -39,8 +39,8 @@ type Config struct {
 	UserAgent  string // for the archive
 	// Unlimited reports whether the exchange has no request limits.
 	Unlimited bool
-	// Simulated and BinancePrices report whether the exchange has the prices of no real market, or those of Binance.
-	Simulated, BinancePrices bool
+	// Simulated and ArchivedPrices report whether the exchange has the prices of no real market, or those of Binance's archive.
+	Simulated, ArchivedPrices bool
 	// MaxFile is the size of the largest file that Import takes, in bytes.
 	MaxFile int64
 	// Room returns the number of bytes that may still be written to DataDir. It is called often.
