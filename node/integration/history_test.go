@@ -87,7 +87,7 @@ func TestHistoryIsDownloadedAndUploadedWhileTheNodeCollects(t *testing.T) {
 	})
 }
 
-func TestImportReplacesWhatANodeHasRecordedOfGeneratedPrices(t *testing.T) {
+func TestImportReplacesTheCandlesThatANodeHasGeneratedButNotItsTrades(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		skipTo2025()
 		time.Sleep(17 * time.Second) // so that the node begins within a candle
@@ -97,22 +97,23 @@ func TestImportReplacesWhatANodeHasRecordedOfGeneratedPrices(t *testing.T) {
 		}
 		n, on := start(), new(true)
 		n.mustChange(t, "XRPUSDT", api.Change{Streaming: on, Aggregating: on, CollectTrades: on, CollectOHLC: on})
+		began := exchange.MicrosOf(time.Now())
 		for round := range 3 {
 			time.Sleep(6*time.Minute + 11*time.Second)
 			orFail(0, n.stop())(t)
 			time.Sleep(3 * time.Minute)
 			n = start()
 			time.Sleep(70 * time.Second)
-			began := exchange.MicrosOf(time.Now())
-			file := fmt.Sprintf("time,open,high,low,close,volume\n2024-01-0%d,7,7,7,7,5\n", round+1)
-			f := orFail(n.ImportFile(t.Context(), api.FileQuery{Name: "XRP_USDT-1d.csv"}, strings.NewReader(file)))(t)
+			minute := time.Now().Truncate(time.Minute).Add(-time.Minute).Unix()
+			file := fmt.Sprintf("time,open,high,low,close,volume\n%d,7,7,7,7,5\n", minute)
+			f := orFail(n.ImportFile(t.Context(), api.FileQuery{Name: "XRP_USDT-1m.csv"}, strings.NewReader(file)))(t)
 			if f.Written != 1 || !strings.Contains(f.Note, "is replaced") {
 				t.Fatalf("round %d: imported %+v", round, f)
 			}
 			time.Sleep(3 * time.Minute)
 			h := orFail(n.History(t.Context(), "XRPUSDT"))(t)
-			if trades := h.Stored[0]; trades.Kind != "trades" || trades.FromUS < began-exchange.Minute || trades.Missing > 0 {
-				t.Errorf("round %d: stored %+v, want the trades since the import", round, h.Stored)
+			if trades := h.Stored[0]; trades.Kind != "trades" || trades.FromUS > began+exchange.Minute || trades.Missing > 0 {
+				t.Errorf("round %d: stored %+v, want all trades since the start", round, h.Stored)
 			}
 		}
 	})

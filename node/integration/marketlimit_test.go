@@ -9,6 +9,7 @@ import (
 
 	"hedgehog/exchange"
 	"hedgehog/exchange/decimal"
+	"hedgehog/exchange/exchangetest"
 	"hedgehog/exchange/sim/okxserver"
 	"hedgehog/node"
 	"hedgehog/node/api"
@@ -20,6 +21,7 @@ func TestStartWarnsIfAPositionCanExceedTheLimitOfMarketOrders(t *testing.T) {
 		t.Run(tt.protocol, func(t *testing.T) {
 			m := newExchange(t)
 			m.changeRules(t, func(s *exchange.Symbol) {
+				exchangetest.WidenBand(s)
 				s.Filters.MarketMaxQuantity, s.Filters.MarketMaxNotional = decimal.New(2000, 0), decimal.New(1000, 0)
 			})
 			m.trade(t, 1, "0.5")

@@ -131,14 +131,17 @@ func TestExitsHaveAPlaceAmongTheOrdersOfASymbol(t *testing.T) {
 		for i := range 20 {
 			steps{foreignOrder(fmt.Sprint("own", i), exchange.Buy, "0.3"), timePasses(time.Second)}.run(r)
 		}
+		if j := r.readOrders(); j.cancels != 20 {
+			t.Errorf("%d cancellations, want one for each of the user's 20 orders", j.cancels)
+		}
 		steps{priceMoves("0.485"), timePasses(100 * time.Second), alertArrives("WARNING: order refused XRPUSDT")}.run(r)
 		j := r.readOrders()
 		buys, sales, stops, _ := j.count()
 		if j.purchases == 0 || sales != j.purchases || stops != 5 {
 			t.Errorf("%d sales and %d stops for %d purchases, want a sale for each and 5 stops", sales, stops, j.purchases)
 		}
-		if buys+sales != 190 || j.cancels != 20 {
-			t.Errorf("%d limit orders after %d cancellations, want 190 after one for each of the user's 20", buys+sales, j.cancels)
+		if buys+sales != 190 {
+			t.Errorf("%d limit orders, want 190", buys+sales)
 		}
 		for _, e := range j.rejected {
 			if e.Type == exchange.Limit || e.Type == exchange.Market { // the books compete for the five stop orders

@@ -14,6 +14,7 @@ import (
 
 	"hedgehog/exchange"
 	"hedgehog/exchange/decimal"
+	"hedgehog/exchange/exchangetest"
 	"hedgehog/exchange/sim"
 	"hedgehog/exchange/sim/binanceserver"
 	"hedgehog/exchange/sim/okxserver"
@@ -241,6 +242,7 @@ func TestSecondRollbackToTheSameCopyStopsTrading(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		time.Sleep(time.Until(time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC))) // generations count the minutes since 2025
 		m, orders := newJournaledExchange(t, "XRPUSDT")
+		m.changeRules(t, exchangetest.WidenBand)
 		c := startFixedCluster(t, m, "n1")
 		c.tradeOneChunk()
 		c.buy()
