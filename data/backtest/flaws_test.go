@@ -109,7 +109,8 @@ func TestRefusedSaleIsAFlaw(t *testing.T) {
 			c.Settings.TakeProfit = d("0.8")
 			tt.change(&c.Symbol.Filters)
 			got := mustRun(t, c, backtest.Memory(minuteTrades(t, "1", "1", "1")))
-			if checkFlaw(t, got.Flaws, backtest.RefusedSale, tt.want); got.Refused > 0 != tt.refused {
+			checkFlaw(t, got.Flaws, backtest.RefusedSale, tt.want)
+			if got.Refused > 0 != tt.refused {
 				t.Errorf("%d orders were refused, want any: %t", got.Refused, tt.refused)
 			}
 		})

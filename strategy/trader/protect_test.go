@@ -12,7 +12,8 @@ import (
 // falls again. The new positions have to get the free places.
 func TestStopsArePlacedAfterTheFifth(t *testing.T) {
 	orders := ordersOf(t, &grid.Definition, func(s *strategy.Settings) {
-		s.Budget, s.StopLoss, s.Params = d("1000"), d("0.1"), strategy.Params{"lower": d("0.9"), "upper": d("1.1"), "levels": d("20")}
+		s.Budget, s.StopLoss = d("1000"), d("0.1")
+		s.Params = strategy.Params{"lower": d("0.9"), "upper": d("1.1"), "levels": d("20")}
 	}, "1", "0.985", "0.975", "0.965", "0.955", "0.945", "0.935", "0.925", // buys
 		"0.935", "0.945", "0.955", "0.965", "0.975", "0.985", "0.995", "1.005", // sells
 		"0.985", "0.975", "0.965") // buys again
