@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"hedgehog/cmd/hedgehog/program"
 	"hedgehog/cmd/hedgehog/program/programtest"
@@ -18,7 +19,7 @@ var (
 	// changesTrading matches the commands that are run: those that name what they start or change, and those that add its script.
 	changesTrading = regexp.MustCompile(`^((trade|basket|portfolio) (start|settings|stop|finish|remove)|signal|strategy (new|add)) [^-]`)
 
-	placeholders = strings.NewReplacer("PERCENT", "20%", "DISTANCE", "20%", "SYMBOL", "XRPUSDT", "'", "")
+	placeholders = strings.NewReplacer("PERCENT", "15%", "DISTANCE", "15%", "SYMBOL", "XRPUSDT", "'", "")
 
 	// guideStates has the commands that bring about what a page takes for granted.
 	guideStates = map[string][]string{
@@ -81,11 +82,29 @@ func TestCommandsOfTheGuidesAreAcceptedWithoutAWarning(t *testing.T) {
 					saveScript(t, strings.Fields(file)[0], page)
 				}
 				checkGuideCommand(t, line)
+				if words := strings.Fields(line); words[0] == "signal" && slices.Contains(words, "flat") {
+					awaitSignals(t, words[1])
+				}
 			}
 		})
 	}
 	if count < 50 {
 		t.Errorf("only %d commands found", count)
+	}
+}
+
+// awaitSignals waits until a portfolio has carried out its signals. Until then, the next command forecasts their sales.
+func awaitSignals(t *testing.T, name string) {
+	t.Helper()
+	deadline := time.Now().Add(time.Minute)
+	for now := range time.Tick(20 * time.Millisecond) {
+		signals := programtest.MustRun(t, "signal", name, "--json")
+		if !strings.Contains(signals, `"accepted"`) {
+			return
+		}
+		if now.After(deadline) {
+			t.Fatalf("the signals are not done: %s", signals)
+		}
 	}
 }
 

@@ -39,7 +39,7 @@ export const steps = [
       await page.getByRole("menuitem", { name: /^naive/ }).click();
       await dialog.getByText("It can lose its whole budget").waitFor();
       await dialog.getByRole("textbox", { name: "Budget" }).fill("1000");
-      await dialog.getByRole("textbox", { name: "Stop-loss" }).fill("20");
+      await dialog.getByRole("textbox", { name: "Stop-loss" }).fill("15");
       await dialog.getByText("One stop-loss costs about").waitFor();
       await sound(page, "start");
       await agree(page, "Start with play money");
@@ -52,7 +52,7 @@ export const steps = [
       await page.getByRole("button", { name: "Stop naive" }).waitFor();
       await page.getByRole("tab", { name: /^Orders [1-9]/ }).waitFor();
       await until("the node to know", async () => (await naive()).status === "on");
-      check((await naive()).stop_loss === "0.2", "the stop-loss is not 20%");
+      check((await naive()).stop_loss === "0.15", "the stop-loss is not 15%");
     },
   ],
   [
