@@ -178,7 +178,7 @@ func TestNodeOnATerminalShowsTradesAndNoRoutine(t *testing.T) {
 	v := openTerminal(t, 80, 60, nil, "node", "--data-dir", t.TempDir(), "--http", address, "--bind", commandtest.NodeAddress(t))
 	v.await("http://"+address, true)
 	programtest.MustRun(t, "status", "--wait", "25s", "--node", "http://"+address)
-	programtest.MustRun(t, "trade", "start", "XRPUSDT", "--strategy", "dca", "--stop-loss", "20%", "--node", "http://"+address)
+	programtest.MustRun(t, "trade", "start", "XRPUSDT", "--strategy", "dca", "--stop-loss", "15%", "--node", "http://"+address)
 	v.await("order filled symbol=XRPUSDT side=BUY", true)
 	v.await("part started", false)
 }

@@ -6,13 +6,19 @@ import (
 	"testing"
 	"time"
 
+	"hedgehog/exchange/exchangetest"
 	"hedgehog/exchange/sim"
 	"hedgehog/exchange/sim/npmtest"
 )
 
 func TestCCXTWorksUnchanged(t *testing.T) {
 	library := npmtest.CCXT(t)
-	f := open(t, options{engine: func(c *sim.Config) { c.Now = time.Now }})
+	f := open(t, options{engine: func(c *sim.Config) {
+		c.Now = time.Now
+		for i := range c.Info.Symbols {
+			exchangetest.WidenBand(&c.Info.Symbols[i])
+		}
+	}})
 	prices := sim.DefaultWalk([]string{"XRPETH"})
 	prices.PerSecond = 50
 	walk, err := sim.NewWalk(prices, f.engine)
