@@ -148,7 +148,7 @@ func newSoak(t testing.TB, nodes int, symbols []string, seed uint64) *soak {
 			naive:   "--stop-loss 2% --pause 10s",
 			more: []string{
 				"trade start --strategy dca --set deviation=0.002 --set profit_target=0.002 --max-age 5m --stop-loss 3% --pause 10s",
-				"trade start --strategy grid --set width=0.01 --stop-price 20% --pause 10s",
+				"trade start --strategy grid --set width=0.01 --stop-price 10% --pause 10s",
 				"trade start --strategy reversion --set minutes=1 --set period=3 --take-profit 0.3% --trailing-stop 1% --stop-loss 2% --pause 10s",
 				"trade start --strategy trend --set minutes=1 --set fast=2 --set slow=4 --stop-loss 1%",
 			},
