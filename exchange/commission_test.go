@@ -68,6 +68,15 @@ func TestValueOfACommissionInAThirdAsset(t *testing.T) {
 	}
 }
 
+func TestReversedCommissionHasANegativeValue(t *testing.T) {
+	number := decimal.RequireFromString
+	rates := exchange.Commission{Symbol: "BTCUSDT.P", Standard: exchange.CommissionRates{Taker: number("0.0005")}}
+	f := exchange.Fill{Side: exchange.Sell, Price: number("100"), Quantity: number("20"), Commission: number("-0.002"), CommissionAsset: "BNB"}
+	if got := rates.Value(&f); !got.Equal(number("-0.9")) {
+		t.Errorf("value %s, want -0.9: 0.05 %% of 2000, less a tenth", got)
+	}
+}
+
 func TestHighestCommissionCoversAllFills(t *testing.T) {
 	if got := commission().Highest().String(); got != "0.2222" { // a taker sells, without the discount
 		t.Errorf("highest commission %s, want 0.2222", got)
