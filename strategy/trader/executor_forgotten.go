@@ -6,7 +6,7 @@ import "hedgehog/strategy"
 // only the position shows what has become of them.
 
 // hasEndedUnfilled reports whether o, which the query of the call c has not found, need not be waited for: it is not open, and the
-// position lacks no fill. If only the account's position can show that, it has it read.
+// position lacks no fill. If that depends on the account's position, it requests the position.
 func (x *executor) hasEndedUnfilled(p *position, o *strategy.Order, c *call) bool {
 	hasVanished := o.State == strategy.Open && o.ExecutedQuantity.IsZero() && c.notOpen != 0
 	isSettled := p.Perpetual() && p.Since != 0 && !p.buying()

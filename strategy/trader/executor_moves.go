@@ -10,31 +10,31 @@ import (
 	"hedgehog/strategy"
 )
 
-// Binance cannot edit the price of a spot order, or a perpetual's stop. Moving one there cancels it, and places an order of the user.
-// The book never touches that order. It goes on as after any cancellation, and tells the user what follows from the two.
+// Binance cannot reprice a spot order or a perpetual's stop. Moving one there cancels it and creates a new order, which the user owns.
+// The book leaves the new order alone, handles the cancellation as usual, and warns the user of the consequences.
 
 const (
 	// moveBefore and moveAfter are how long before and after a cancellation the user's order counts as its replacement.
 	moveBefore, moveAfter = exchange.Minute, 5 * exchange.Minute
-	// moveSettles is the time in which the book has placed its order again, or has failed to.
+	// moveSettles delays the warning, to give the book time to place its order again.
 	moveSettles = 3 * exchange.Second
 	// maxMoves limits the cancellations that are remembered.
 	maxMoves = 20
 )
 
-// Move describes an open order with which the user has replaced one of the book's.
+// Move describes an open order that the user placed to replace one of the book's.
 type Move struct {
 	Order int64 // the exchange's id
 	Text  string
 	at    exchange.Micros
 }
 
-// IsRecent reports whether the user should hear of the move now.
+// IsRecent reports whether the move should be reported now.
 func (m Move) IsRecent(now exchange.Micros) bool {
 	return m.at+moveSettles <= now && now < m.at+editFor
 }
 
-// moves finds the orders with which the user has replaced the book's. A cancellation and its replacement can arrive in any order.
+// moves matches cancelled orders with the user's replacements. A cancellation and its replacement can arrive in any order.
 type moves struct {
 	outside  map[int64]outsideOrder // the user's open orders, by the exchange's id
 	canceled []canceledOrder        // oldest first
@@ -45,24 +45,24 @@ type outsideOrder struct {
 	seen exchange.Micros
 }
 
-// canceledOrder is an order of the book that somebody else has cancelled.
+// canceledOrder is a book order that was cancelled outside Hedgehog.
 type canceledOrder struct {
 	strategy.Order
 	name        string // such as "a stop order of position BTCUSDT/dca/3"
 	advice      string
 	lot         int
 	replacement int64           // the id of the user's order, or 0
-	at          exchange.Micros // when the book has learned of the latest of the two
+	at          exchange.Micros // when the replacement was matched
 }
 
-// isLike reports whether an order of the user can be the replacement.
+// isLike reports whether o could be the replacement for c.
 func (c *canceledOrder) isLike(o *exchange.Order) bool {
 	sameKind := c.Pair != "" || c.Type.HasStopPrice() == o.Type.HasStopPrice()
 	inTime := c.UpdateTime-moveBefore <= o.Time && o.Time <= c.UpdateTime+moveAfter
 	return c.Side == o.Side && sameKind && inTime
 }
 
-// noteCanceled takes an order that has ended although the book has not cancelled it.
+// noteCanceled records o if it was cancelled outside Hedgehog.
 func (x *executor) noteCanceled(p *position, o *strategy.Order) {
 	if o.Status != exchange.Canceled || o.Type == exchange.Market {
 		return
@@ -75,7 +75,7 @@ func (x *executor) noteCanceled(p *position, o *strategy.Order) {
 	m.match(x.now)
 }
 
-// noteOutside takes the state of an order that no position has.
+// noteOutside records an update to an order that belongs to no position.
 func (m *moves) noteOutside(now exchange.Micros, o *exchange.Order) {
 	if o.Status.Done() {
 		delete(m.outside, o.ID)
@@ -91,12 +91,12 @@ func (m *moves) noteOutside(now exchange.Micros, o *exchange.Order) {
 	m.match(now)
 }
 
-// forget forgets the user's orders that were last seen before a time.
+// forget drops the user's orders that have not been seen since the given time.
 func (m *moves) forget(before exchange.Micros) {
 	maps.DeleteFunc(m.outside, func(_ int64, o outsideOrder) bool { return o.seen < before })
 }
 
-// match gives each cancellation the nearest like order that no other has, the latest cancellation first.
+// match pairs each cancellation, newest first, with the newest unpaired order that could replace it.
 func (m *moves) match(now exchange.Micros) {
 	for i := range slices.Backward(m.canceled) {
 		c := &m.canceled[i]
@@ -113,7 +113,7 @@ func (m *moves) match(now exchange.Micros) {
 	}
 }
 
-// describeMoves returns the moves whose order still rests.
+// describeMoves returns the moves whose replacement is still open.
 func (x *executor) describeMoves() (all []Move) {
 	for i := range x.moves.canceled {
 		c := &x.moves.canceled[i]
@@ -132,7 +132,7 @@ func (x *executor) describeMoves() (all []Move) {
 	return all
 }
 
-// outcomeOf says what follows from the user's replacement of an order.
+// outcomeOf describes the consequences of replacing c.
 func (x *executor) outcomeOf(c *canceledOrder) string {
 	const both = "Hedgehog has placed its order again, so both rest"
 	var isBack, lacksStop bool

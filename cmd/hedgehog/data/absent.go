@@ -24,7 +24,7 @@ type absence struct {
 
 func (f *Fetcher) absentFile() string { return filepath.Join(downloadDir(f.c), "absent.json") }
 
-// absences returns the recent ones. The file is a cache: without it, the archive is asked again.
+// absences returns the recently recorded absences. The file is a cache: without it, the archive is asked again.
 func (f *Fetcher) absences() (all []absence) {
 	text, _ := os.ReadFile(f.absentFile())
 	_ = json.Unmarshal(text, &all)

@@ -35,7 +35,7 @@ type Fetcher struct {
 	db      *storage.DB // only read
 	node    *api.Client // nil: none runs
 	account replicated.Account
-	// fromArchive says that all candles come from the archive. A node with a simulated exchange takes them from there once a
+	// fromArchive is true if all candles come from the archive. A node with a simulated exchange takes them from there once a
 	// symbol of the backtest has or needs real prices.
 	fromArchive bool
 	listed      []string // the symbols of the node's exchange; nil until they are needed
