@@ -73,7 +73,7 @@ func playMoney(ctx context.Context, db *storage.DB, wallet map[string]decimal.De
 		return nil, err
 	}
 	if safety.Account.Wallet != nil {
-		wallet = safety.Account.Wallet
+		wallet = safety.Account.PlayMoney()
 	}
 	held, err := db.Holdings(ctx)
 	if err != nil {

@@ -31,9 +31,10 @@ func SetBudget(s Strategy, budget decimal.Decimal) {
 	}
 }
 
-// ClosedProfit returns the profit of all positions of the book that have ended. positions must include all open ones.
+// ClosedProfit returns the profit of all positions of the book that have ended, without their Position.ExemptLoss. positions must
+// include all open ones.
 func (s *BookState) ClosedProfit(positions []*Position) decimal.Decimal {
-	profit := s.Totals.Cash.Add(s.RemainderCost)
+	profit := s.Totals.Cash.Add(s.RemainderCost).Add(s.ExemptLoss)
 	for _, p := range positions {
 		if p.End == 0 {
 			profit = profit.Sub(p.Profit())
@@ -51,7 +52,7 @@ func (s *BookState) CountedProfit(positions []*Position, reinvest bool) decimal.
 	}
 	for _, p := range positions {
 		if p.End == 0 && p.Sold.IsPositive() && !p.Perpetual() {
-			profit = profit.Add(decimal.Min(decimal.Zero, p.Profit().Add(p.Invested())))
+			profit = profit.Add(decimal.Min(decimal.Zero, p.Profit().Add(p.Invested()).Add(p.ExemptLoss())))
 		}
 	}
 	return profit

@@ -28,7 +28,7 @@ func riskRules(ctx context.Context, q sqlite.Querier) (r risk.Rules, err error) 
 	}
 	version, err := clusterVersion(ctx, q)
 	return risk.Rules{
-		Limits: limits, Halt: halt.Level, Money: a.Money, RealMoneyAllowed: a.RealMoneyAllowed, Wallet: a.Wallet,
+		Limits: limits, Halt: halt.Level, Money: a.Money, RealMoneyAllowed: a.RealMoneyAllowed, Wallet: a.PlayMoney(),
 		SafetyOrders: a.SafetyOrders, Version: version,
 	}, err
 }

@@ -27,7 +27,9 @@ func (l *ledger) countLoss(p *position) {
 	}
 }
 
-func (p *position) hasLost() bool { return p.Sold.Sign() > 0 && p.Profit().Sign() < 0 }
+func (p *position) hasLost() bool {
+	return p.Sold.Sign() > 0 && p.Profit().Add(p.ExemptLoss()).Sign() < 0
+}
 
 // forgetLosses ends the count of losses and their pause if the setting is off, or now allows more than have started the pause.
 func (l *ledger) forgetLosses() {

@@ -14,6 +14,7 @@ import (
 func FormatBookChange(before, after strategy.Settings, budget api.Budget, params Params) string {
 	before.Status, before.Reason, before.OwnExits, before.ScriptExits = after.Status, after.Reason, after.OwnExits, after.ScriptExits
 	before.ReinvestFrom, before.DealTarget = after.ReinvestFrom, after.DealTarget
+	before.Adopted = after.Adopted
 	from, _ := auditlog.Flatten(before) // cannot fail for settings that were read from JSON
 	to, _ := auditlog.Flatten(after)
 	fields := auditlog.Object{}.Change(from, to).Fields

@@ -68,6 +68,9 @@ func differences(s *strategy.Settings, p *strategy.Position) (names []string) {
 		return []string{"direction"}
 	}
 	next.SetBudget(p.Deal.Budget) // so that another budget does not count as other safety orders
+	if p.Own != nil {
+		next.deal = next.dealBeside(p.Own.Cost())
+	}
 	isSame := func(a, b strategy.DealOrder) bool { return a.Price.Equal(b.Price) && a.Spend.Equal(b.Spend) }
 	setBudget := p.Deal.SetBudget
 	if setBudget.IsZero() {
