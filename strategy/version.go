@@ -86,6 +86,7 @@ const (
 	FormerMembersFinish = Gate(V10)     // a basket that resumes lets former members finish their positions
 	BasketsStopNow      = Gate(V11)     // a basket can be stopped at once, sold and removed
 	FormerSecretKnown   = Gate(V14)     // a basket keeps the hash of its former secret
+	DealsOnSignals      = Gate(V16)     // a basket's symbols can wait for signals, and an exit can ask for a minimum profit
 )
 
 // Gates of portfolios and their signals.

@@ -53,6 +53,9 @@ type Signal struct {
 	Stop decimal.Decimal `json:"own_stop,omitzero" value:"number"`
 	// Price of a take-profit for the symbol's position, with the same rule.
 	Target decimal.Decimal `json:"own_target,omitzero" value:"number"`
+	// An exit sells a deal only if that earns at least this fraction of its cost, after fees and at the current price. Otherwise it changes
+	// nothing. It does not affect entries. Only for a basket with on_signal.
+	MinProfit *decimal.Decimal `json:"min_profit,omitempty" value:"fraction"`
 
 	ignored []string // see portfolio.Signal
 	unread  []string // the further ones that a perpetual's signal names
@@ -101,6 +104,8 @@ type message struct {
 	Part            optional `json:"close_part"`
 	Stop            scalar   `json:"own_stop"`
 	Target          scalar   `json:"own_target"`
+	MinProfit       optional `json:"min_profit"`
+	MinProfitCamel  optional `json:"minProfit"`
 	Strategy        struct {
 		Position scalar      `json:"market_position"`
 		Previous scalar      `json:"prev_market_position"`
@@ -256,7 +261,7 @@ func (m *message) signal(zone *time.Location) (s Signal, err error) {
 	default:
 		err = s.setPosition(position)
 	}
-	if err = cmp.Or(err, s.checkAction(), s.readPrices(m, partErr)); err != nil {
+	if err = cmp.Or(err, s.checkAction(), s.readPrices(m, partErr), s.readMinProfit(m)); err != nil {
 		return Signal{}, err
 	}
 	return s, nil

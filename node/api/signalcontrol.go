@@ -69,6 +69,27 @@ func (s *Signal) readPrices(m *message, partErr error) error {
 	return nil
 }
 
+func (s *Signal) readMinProfit(m *message) error {
+	if !m.MinProfit.present && !m.MinProfitCamel.present {
+		return nil
+	}
+	profit, err := ReadMinProfit(string(cmp.Or(m.MinProfit.text, m.MinProfitCamel.text)))
+	if err != nil {
+		return fmt.Errorf("min_profit %w", err)
+	}
+	s.MinProfit = &profit
+	return nil
+}
+
+// ReadMinProfit reads Signal.MinProfit.
+func ReadMinProfit(text string) (decimal.Decimal, error) {
+	profit, err := readWeight("", text)
+	if err != nil || !profit.Abs().LessThan(decimal.New(1, 0)) {
+		return profit, fmt.Errorf("%.40q: want a percentage between -100%% and 100%%, such as 1%%", text)
+	}
+	return profit, nil
+}
+
 func readOwnPrice(field string, text scalar) (decimal.Decimal, error) {
 	if text == "" {
 		return decimal.Zero, nil
@@ -98,7 +119,7 @@ var (
 	// readFields are the paths of the fields of a message, in lower case.
 	readFields = strings.Fields(`request_id time timestamp weights weight symbol ticker instrument tv_instrument position marketposition
 		sentiment action side direction position_side positionside posside order_action reduce_only reduceonly close_part own_stop own_target
-		strategy_info.market_position strategy_info.order.action`)
+		min_profit minprofit strategy_info.market_position strategy_info.order.action`)
 	// harmlessFields cannot ask for a size or limit a risk. They are in lower case and without underscores, and count at any depth.
 	harmlessFields = strings.Fields(`id orderid name comment note message strategy source exchange tvexchange interval timeframe time
 		prevmarketposition prevmarketpositionsize secret passphrase token signaltoken botuuid`)

@@ -57,8 +57,21 @@ func (c *Client) NewSecret(ctx context.Context, basket string) (SignalSecret, er
 }
 
 // Resolve returns a result of ReadSignal with symbols and weights, and with an id. long is the weight for that position.
-func (s Signal) Resolve(names Names, long decimal.Decimal) (r portfolio.Signal, err error) {
-	r = portfolio.Signal{ID: s.RequestID, Whole: s.Weights != nil, Part: s.Part, Stop: s.Stop, Target: s.Target}
+func (s Signal) Resolve(names Names, long decimal.Decimal) (portfolio.Signal, error) {
+	if len(names.Perpetuals) == 0 && (s.action.closes == Short || s.action.position == Short && s.implied) {
+		return portfolio.Signal{}, errors.New(`enter_short and exit_short need a portfolio of perpetuals: send the "position" long or flat`)
+	}
+	return s.resolve(names, long, len(names.Perpetuals) > 0)
+}
+
+// ResolveDeal is Resolve for a basket that waits for signals. On spot, a short entry is an exit.
+func (s Signal) ResolveDeal(names Names) (portfolio.Signal, error) {
+	return s.resolve(names, decimal.New(1, 0), true)
+}
+
+// resolve is Resolve. directed says that an exit can name the only direction that it closes.
+func (s Signal) resolve(names Names, long decimal.Decimal, directed bool) (r portfolio.Signal, err error) {
+	r = portfolio.Signal{ID: s.RequestID, Whole: s.Weights != nil, Part: s.Part, Stop: s.Stop, Target: s.Target, MinProfit: s.MinProfit}
 	if !s.Time.IsZero() {
 		r.Time = exchange.MicrosOf(s.Time)
 	}
@@ -74,11 +87,11 @@ func (s Signal) Resolve(names Names, long decimal.Decimal) (r portfolio.Signal, 
 			return r, s.shortErr
 		}
 		short = long.Neg()
+	}
+	if directed {
 		if r.Closes, err = s.closes(); err != nil {
 			return r, err
 		}
-	} else if s.action.closes == Short || s.action.position == Short && s.implied {
-		return r, errors.New(`enter_short and exit_short need a portfolio of perpetuals: send the "position" long or flat`)
 	}
 	names.all = true
 	switch {
@@ -118,6 +131,9 @@ func (s Signal) Resolve(names Names, long decimal.Decimal) (r portfolio.Signal, 
 		}
 		if r.Controls() {
 			key = fmt.Appendf(key, " %s %s %s %s", r.Symbol, r.Part, r.Stop, r.Target)
+		}
+		if r.MinProfit != nil {
+			key = fmt.Appendf(key, " from %s", r.MinProfit)
 		}
 		r.ID = fmt.Sprintf("%.8x", sha256.Sum256(key))
 	}

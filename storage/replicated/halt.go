@@ -8,6 +8,7 @@ import (
 	"hedgehog/exchange"
 	"hedgehog/storage/sqlite"
 	"hedgehog/strategy"
+	"hedgehog/strategy/gate"
 	"hedgehog/strategy/portfolio"
 	"hedgehog/strategy/risk"
 )
@@ -54,6 +55,9 @@ func (h *Halt) apply(ctx context.Context, tx sqlite.Tx) (Result, error) {
 	if h.Level == strategy.HaltSell {
 		sell := func(s *portfolio.State, books portfolio.Books) { s.SellAll(strategy.ExitHalt, h.Time, books) }
 		if _, err := followAll(ctx, tx, h.Time, sell); err != nil {
+			return Result{}, err
+		}
+		if err := changeGates(ctx, tx, h.Time, func(s *gate.State, b gate.Basket) { s.SellAll(h.Time, b) }); err != nil {
 			return Result{}, err
 		}
 	}

@@ -8,7 +8,6 @@ import (
 	"hedgehog/node/api"
 	"hedgehog/storage/replicated"
 	"hedgehog/strategy"
-	"hedgehog/strategy/builtin/dca"
 )
 
 // Why explains a basket or a portfolio as a whole.
@@ -80,7 +79,7 @@ func Dropped(all []replicated.BasketState, w *api.BookWhy) []strategy.Blocker {
 func NoteTurn(all []replicated.BasketState, w *api.BookWhy) {
 	blocker := slices.IndexFunc(w.Blockers, func(b strategy.Blocker) bool { return b.Kind == strategy.BlockedSlot })
 	at := slices.IndexFunc(all, func(b replicated.BasketState) bool { return b.Name() == w.Book })
-	if blocker < 0 || at < 0 || !dca.StartsAtOnce(&all[at].Settings) {
+	if blocker < 0 || at < 0 || !all[at].TakesTurns() {
 		return
 	}
 	if text := &w.Blockers[blocker].Text; Describe(&all[at], nil, nil).Full {

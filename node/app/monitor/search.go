@@ -13,7 +13,7 @@ import (
 
 var sideWords = map[exchange.Side]string{exchange.Buy: "bought buy", exchange.Sell: "sold sell"}
 
-var exitReasons = append([]strategy.ExitReason{strategy.ExitManual, strategy.ExitHalt}, strategy.AutomaticExits...)
+var exitReasons = append([]strategy.ExitReason{strategy.ExitManual, strategy.ExitHalt, strategy.ExitSignal}, strategy.AutomaticExits...)
 
 // findsFill matches a side only as a whole word: "sol" means the coin.
 func findsFill(w service.Words, f api.PositionFill) bool {

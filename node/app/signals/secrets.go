@@ -65,7 +65,7 @@ func fromWebhook(ctx context.Context) context.Context {
 
 // NewSecret replaces the secret that can send signals to a basket.
 func (sg *Signals) NewSecret(ctx context.Context, name string) (api.SignalSecret, error) {
-	if _, err := sg.withWeights(ctx, name); err != nil {
+	if _, err := sg.withSignals(ctx, name); err != nil {
 		return api.SignalSecret{}, err
 	}
 	secret := access.NewToken()

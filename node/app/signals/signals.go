@@ -1,4 +1,4 @@
-// Package signals stores the signals of portfolios in the replicated log, and keeps the secrets of their webhooks.
+// Package signals stores the signals of baskets in the replicated log, and keeps the secrets of their webhooks.
 package signals
 
 import (
@@ -25,6 +25,7 @@ import (
 	"hedgehog/node/trading/symbols"
 	"hedgehog/storage/replicated"
 	"hedgehog/strategy"
+	"hedgehog/strategy/gate"
 	"hedgehog/strategy/portfolio"
 )
 
@@ -42,6 +43,7 @@ var errSignalUnknown = &service.Error{Kind: member.ErrNotReady, Text: "the clust
 type Node struct {
 	Timeout      time.Duration // how long a signal waits for a leader; 0: the default
 	ExchangeTime func() exchange.Micros
+	Prices       func(context.Context) (map[string]decimal.Decimal, error) // asks the exchange
 
 	DB      *replicated.DB
 	Member  *member.Member
@@ -50,10 +52,11 @@ type Node struct {
 	Log     *slog.Logger
 }
 
-// Signals receives and lists the signals of all portfolios.
+// Signals receives and lists the signals of all baskets.
 type Signals struct {
 	timeout      time.Duration
 	exchangeTime func() exchange.Micros
+	prices       func(context.Context) (map[string]decimal.Decimal, error)
 	db           *replicated.DB
 	member       *member.Member
 	symbols      *symbols.Registry
@@ -64,13 +67,13 @@ type Signals struct {
 // New returns the Signals of a node.
 func New(n Node) *Signals {
 	return &Signals{
-		timeout: cmp.Or(n.Timeout, defaultTimeout), exchangeTime: n.ExchangeTime,
+		timeout: cmp.Or(n.Timeout, defaultTimeout), exchangeTime: n.ExchangeTime, prices: n.Prices,
 		db: n.DB, member: n.Member, symbols: n.Symbols, why: n.Why, log: n.Log,
 	}
 }
 
-// Send stores a result of api.ReadSignal in the replicated log. It does not wait for the exchange. For a signal that is
-// refused, it returns replicated.ErrConflict.
+// Send stores a result of api.ReadSignal in the replicated log. Only an exit with a minimum profit waits for the exchange. For a
+// signal that is refused, it returns replicated.ErrConflict.
 func (sg *Signals) Send(ctx context.Context, name string, s api.Signal) (api.SignalAnswer, error) {
 	return sg.signal(ctx, name, access.CallerName(ctx, sg.member.Name()), s)
 }
@@ -85,23 +88,57 @@ func (sg *Signals) signal(ctx context.Context, name, source string, s api.Signal
 		}
 	}()
 	c := replicated.SignalChange{Basket: name, Received: sg.exchangeTime()}
-	b, err := sg.withWeights(ctx, name)
+	b, err := sg.withSignals(ctx, name)
 	if err != nil { // this node may be behind, and senders do not repeat after a 404
 		_, err = sg.commit(ctx, replicated.Command{Upgrade: &replicated.UpgradeChange{Version: strategy.Oldest}}) // it changes nothing
 		if err != nil && !errors.Is(err, effects.ErrDryRun) {
 			return a, err
 		}
-		if b, err = sg.withWeights(ctx, name); err != nil {
+		if b, err = sg.withSignals(ctx, name); err != nil {
 			return a, err
 		}
 	}
-	c.Unlinked = source == secretSource && s.LacksPrevious() && len(b.Follow.Perpetuals()) > 0
-	c.Signal, err = s.Resolve(baskets.Names(ctx, sg.db, sg.symbols, &b, b.Quote), b.Follow.Long())
+	names := baskets.Names(ctx, sg.db, sg.symbols, &b, b.Quote)
+	c.Unlinked = source == secretSource && s.LacksPrevious() && len(names.Perpetuals) > 0
+	if b.Gate != nil {
+		c.Signal, err = s.ResolveDeal(names)
+	} else {
+		c.Signal, err = s.Resolve(names, b.Follow.Long())
+	}
 	if err != nil {
 		return a, service.Invalid("%v", err)
 	}
 	c.Source = source
+	if symbol := cmp.Or(c.Symbols()...); c.MinProfit != nil && b.Gate != nil && mayExit(&b, c.Weights[symbol]) {
+		if c.Price, c.Fee, err = sg.quote(ctx, symbol); err != nil {
+			return a, err
+		}
+	}
 	return sg.store(ctx, &c)
+}
+
+// mayExit reports whether a signal with a weight can end a deal of a basket.
+func mayExit(b *replicated.Basket, weight decimal.Decimal) bool {
+	return weight.IsZero() || weight.IsNegative() != gate.NewBasket(b.Settings.Strategy, b.Hold).Short
+}
+
+// quote returns the price of a symbol and its commission rate. The price is 0 if the exchange does not answer in time.
+func (sg *Signals) quote(ctx context.Context, symbol string) (price, fee decimal.Decimal, err error) {
+	commissions, err := sg.db.Commissions(ctx)
+	if err != nil {
+		return price, fee, err
+	}
+	fee = exchange.DefaultFee
+	if c, known := commissions[symbol]; known {
+		fee = c.Highest()
+	}
+	ctx, cancel := context.WithTimeout(ctx, sg.timeout/2) // the rest is for the log
+	defer cancel()
+	prices, err := sg.prices(ctx)
+	if err != nil {
+		sg.log.Warn("no price for a signal", "symbol", symbol, "error", err)
+	}
+	return prices[symbol], fee, nil
 }
 
 // store commits a signal, and returns its record.
@@ -148,18 +185,22 @@ func (sg *Signals) commit(ctx context.Context, c replicated.Command) (replicated
 	return result, err
 }
 
-// withWeights returns a basket, or ErrNotFound unless it has weights.
-func (sg *Signals) withWeights(ctx context.Context, name string) (replicated.Basket, error) {
-	b, _, err := sg.db.Basket(ctx, name)
-	if err == nil && b.Follow == nil {
+// withSignals returns a basket, or ErrNotFound unless it takes signals.
+func (sg *Signals) withSignals(ctx context.Context, name string) (replicated.Basket, error) {
+	b, exists, err := sg.db.Basket(ctx, name)
+	if err == nil && !exists {
 		err = &service.Error{Kind: service.ErrNotFound, Text: fmt.Sprintf("there is no portfolio %.50q: start one with 'hedgehog basket start' and --symbols or --weights", name)}
+	}
+	if exists && !b.TakesSignals() {
+		err = &service.Error{Kind: service.ErrNotFound, Text: fmt.Sprintf(
+			"basket %s takes no signals: to begin its deals only on signals, use 'hedgehog basket start %[1]s --on-signal'", name)}
 	}
 	return b, err
 }
 
 // List returns the latest signals of a basket, newest first. The reason of an open one names its blockers.
 func (sg *Signals) List(ctx context.Context, name string, q api.SignalsQuery) ([]portfolio.Record, error) {
-	b, err := sg.withWeights(ctx, name)
+	b, err := sg.withSignals(ctx, name)
 	if err != nil {
 		return nil, err
 	}
