@@ -79,6 +79,7 @@ func (n *Node) build(r resources) (p *components, err error) {
 	db.File.OnWrite(p.metrics.ObserveWrite)
 	backups := n.backupConfig()
 	backups.Paused = func() bool { return len(p.member.Differs()) > 0 }
+	backups.Changed = p.member.Changed
 	p.backups = backup.New(backups, db.Replicated, p.member.Cluster, log)
 	p.orderBackups = backup.NewHistoryWriter(backups, db, p.member.Cluster, log)
 	if p.exchange, err = n.openExchange(db, p.member); err != nil {

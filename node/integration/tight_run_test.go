@@ -30,6 +30,7 @@ type setup struct {
 	distance    time.Duration // the round trip to the exchange
 	crashes     bool          // the test can crash nodes
 	pastCandles int           // how many the market has at the start, if more than three
+	ownCoins    int64         // how many of each coin the account has at the start
 }
 
 func (v setup) String() string {
@@ -62,6 +63,9 @@ func startTightRun(t *testing.T, v setup, money int64, prices map[string]string)
 	var symbols []string
 	for _, coin := range tightCoins {
 		symbols = append(symbols, coin+"USDT")
+		if v.ownCoins > 0 {
+			wallet[coin] = decimal.New(v.ownCoins, 0)
+		}
 	}
 	config := sim.DefaultConfig(simulatedInfo(t, symbols...))
 	config.Balances = wallet

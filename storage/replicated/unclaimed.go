@@ -52,6 +52,8 @@ type UnclaimedCoins struct {
 	Open     int             `json:"open"`     // number of lost orders that can still be filled
 	// Missing is the part of Quantity that the account does not have beside the coins of the books.
 	Missing decimal.Decimal `json:"missing,omitzero"`
+	// Own is what lost orders sell or have sold without a purchase; see trader.Unbought. Quantity does not include it.
+	Own decimal.Decimal `json:"own,omitzero"`
 	// Oldest is the lowest generation whose orders count.
 	Oldest int64 `json:"oldest"`
 	// FirstID and Since are the exchange's id and the time of the first lost order.
@@ -92,6 +94,7 @@ func (c *UnclaimedChange) validate() error {
 		}
 		err = cmp.Or(err, validSymbol(u.Symbol), validAmounts(amount{"quantity", u.Quantity}, amount{"cost", u.Cost}, amount{"missing", u.Missing}), validNumber("open", int64(u.Open), 0),
 			validNumber("oldest", u.Oldest, 0), validNumber("first_id", u.FirstID, 0), validNumber("since", int64(u.Since), 0))
+		err = cmp.Or(err, validAmounts(amount{"own", u.Own}))
 		if len(u.Baskets) > maxBaskets {
 			return invalid("number of baskets", len(u.Baskets), fmt.Sprint("at most ", maxBaskets))
 		}
@@ -109,6 +112,10 @@ func (c *UnclaimedChange) validate() error {
 }
 
 func (c *UnclaimedChange) scope() Scope { return Scope{All: c.hasBaskets()} }
+
+func (c *UnclaimedChange) hasOwn() bool {
+	return slices.ContainsFunc(c.Coins, func(u UnclaimedCoins) bool { return !u.Own.IsZero() })
+}
 
 func (c *UnclaimedChange) hasBaskets() bool {
 	return slices.ContainsFunc(c.Coins, func(u UnclaimedCoins) bool { return len(u.Baskets) > 0 })

@@ -203,6 +203,7 @@ func (l *ledger) requestStop() {
 func (l *ledger) withdrawMissing(p *position, quantity, price decimal.Decimal) {
 	t := &l.state.Totals
 	t.Missing, t.MissingValue = t.Missing.Add(quantity), t.MissingValue.Add(quantity.Mul(price))
+	t.Returned = t.Returned.Add(p.EarlierProfit(quantity))
 	l.withdraw(p, &exchange.Fill{Side: exchange.Sell, Price: price, Quantity: quantity, Time: l.now})
 }
 

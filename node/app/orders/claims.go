@@ -70,6 +70,9 @@ func (cs *Claims) claim(ctx context.Context, r api.ClaimRequest, adopt bool) (ap
 		return api.Claim{}, fmt.Errorf("%w: orders of the former cluster can still arrive: try again in a minute", replicated.ErrConflict)
 	case cs.unclaimed == nil:
 		return api.Claim{}, service.ErrNoAccount
+	case adopt && coins.Own.IsPositive():
+		return api.Claim{}, fmt.Errorf("%w: the backup lacks how many coins you gave with --own, and their cost: "+
+			"run 'hedgehog position release %s', and then start the strategy with --own again", replicated.ErrConflict, r.Symbol)
 	case !adopt && coins.Open == 0:
 		return cs.claimHere(ctx, coins, false)
 	}

@@ -9,5 +9,6 @@
 //  2. again, where something has changed, when no order of the former cluster can arrive any more. This result is final;
 //  3. from then on only where a lost order that was open has changed.
 //
-// Coins stay in the result until a user claims them, or two readings of the account lack them.
+// Coins stay in the result until a user claims them, or two readings of the account lack them. Sales without a purchase
+// (trader.Unbought) stay until the user has released them.
 package unclaimed

@@ -10,6 +10,7 @@ import (
 	"hedgehog/exchange/decimal"
 	"hedgehog/storage/replicated"
 	"hedgehog/strategy"
+	"hedgehog/strategy/builtin"
 	"hedgehog/strategy/trader"
 )
 
@@ -23,9 +24,9 @@ type lost struct {
 	books []replicated.BookRevision // stopped books that would recover some of the orders
 }
 
-// matters reports whether the orders have left something to sell, or may still do so.
+// matters reports whether the orders have left something to sell, may still do so, or belong to own coins.
 func (l *lost) matters(rules *exchange.Symbol) bool {
-	return l.Open > 0 || isSellable(rules, l.Quantity, &l.UnclaimedCoins)
+	return l.Open > 0 || l.Own.IsPositive() || isSellable(rules, l.Quantity, &l.UnclaimedCoins)
 }
 
 // isSellable reports whether a quantity is enough for an order at the price for which the coins were bought.
@@ -48,7 +49,7 @@ func (s *Search) find(ctx context.Context, rules *exchange.Symbol, oldest, first
 	if err != nil || len(orders) == 0 {
 		return l, err
 	}
-	if orders, l.books, err = s.withoutBook(ctx, rules.Name, orders); err != nil || len(orders) == 0 {
+	if orders, err = s.withoutBook(ctx, rules, orders, &l); err != nil || len(orders) == 0 {
 		return l, err
 	}
 	l.FirstID, l.Since = orders[0].ID, orders[0].Time
@@ -142,17 +143,18 @@ func (s *Search) isCurrent(o exchange.Order) bool {
 	return err == nil && strings.HasPrefix(id.Prefix, trader.ClusterPrefix(cluster)) && id.Generation() == generation
 }
 
-// withoutBook returns those of the orders that no book has or is about to recover, and the stopped books that would
-// recover some of them if they were started.
-func (s *Search) withoutBook(ctx context.Context, symbol string, orders []exchange.Order) ([]exchange.Order, []replicated.BookRevision, error) {
+// withoutBook returns those of the orders that no book has or is about to recover. It adds their own coins to l, and the stopped books
+// that would recover some of them if they were started.
+func (s *Search) withoutBook(ctx context.Context, rules *exchange.Symbol, orders []exchange.Order, l *lost) ([]exchange.Order, error) {
 	// In this order: a book that recovers meanwhile has its orders in the positions.
+	symbol := rules.Name
 	states, err := s.db.Replicated.BookStates(ctx, symbol)
 	if err != nil {
-		return nil, nil, err
+		return nil, err
 	}
 	settings, err := s.db.Replicated.Settings(ctx, symbol)
 	if err != nil {
-		return nil, nil, err
+		return nil, err
 	}
 	lost, runs := make(map[string]bool), make(map[string]bool) // by order, and by book
 	for i := range orders {
@@ -163,7 +165,7 @@ func (s *Search) withoutBook(ctx context.Context, symbol string, orders []exchan
 	}
 	for p, err := range s.db.Replicated.SelectPositions(ctx, symbol, "", 0) {
 		if err != nil {
-			return nil, nil, err
+			return nil, err
 		}
 		runs[p.Book] = runs[p.Book] || p.End == 0
 		for i := range p.Orders {
@@ -172,22 +174,42 @@ func (s *Search) withoutBook(ctx context.Context, symbol string, orders []exchan
 	}
 	orders = slices.DeleteFunc(orders, func(o exchange.Order) bool { return !lost[o.ClientID] })
 	_, generation := s.cluster.Cluster()
-	var stopped []replicated.BookRevision
+	stateless := slices.Clone(orders)
 	for _, state := range states {
 		sent := s.sentBy(symbol, state.Book)
-		ofBook := func(o exchange.Order) bool { // a book recovers no position from before its generation
-			_, recovers := s.former(&o, state.Generation)
-			return recovers && sent(o)
+		stateless = slices.DeleteFunc(stateless, sent)
+		if !trader.Recovered(state, generation) {
+			continue
 		}
-		switch {
-		case !trader.Recovered(state, generation):
-		case runs[state.Book]:
-			orders = slices.DeleteFunc(orders, ofBook)
-		case slices.ContainsFunc(orders, ofBook):
-			stopped = append(stopped, replicated.BookRevision{Symbol: symbol, Book: state.Book, Revision: state.Revision})
+		book, _ := settings.Book(state.Book)
+		ofBook := slices.DeleteFunc(slices.Clone(orders), func(o exchange.Order) bool { return !sent(o) })
+		unbought := trader.FindUnbought(ofBook, &state, renews(&book), rules)
+		l.Own = l.Own.Add(unbought.Quantity)
+		recovers := func(o exchange.Order) bool { // a book recovers no position from before its generation
+			id, ok := s.former(&o, state.Generation)
+			return ok && sent(o) && !unbought.Includes(id)
+		}
+		if runs[state.Book] {
+			orders = slices.DeleteFunc(orders, recovers)
+		} else if slices.ContainsFunc(orders, recovers) {
+			l.books = append(l.books, replicated.BookRevision{Symbol: symbol, Book: state.Book, Revision: state.Revision})
 		}
 	}
-	return orders, stopped, nil
+	byBook := make(map[string][]exchange.Order)
+	for _, o := range stateless {
+		id, _ := s.former(&o, 0)
+		byBook[id.Prefix] = append(byBook[id.Prefix], o)
+	}
+	for _, ofBook := range byBook {
+		l.Own = l.Own.Add(trader.FindUnbought(ofBook, new(strategy.BookState), false, rules).Quantity)
+	}
+	return orders, nil
+}
+
+// renews returns strategy.Definition.Renews for a book. It is set for scripts and portfolios.
+func renews(book *strategy.Settings) bool {
+	definition, err := builtin.Find(book.Strategy)
+	return err != nil || definition.Renews
 }
 
 // holdings returns what the orders have bought and not sold, and its cost. It reads the fills that are not among the known ones.
@@ -228,7 +250,8 @@ func (s *Search) holdings(
 		}
 	}
 	for _, p := range positions {
-		if p.Bought.Sign() > 0 { // the others have sold what was bought before the first order
+		soldOwn := p.Sold.IsPositive() && rules.Sellable(p.Held.Neg(), p.Income.Div(p.Sold))
+		if p.Bought.Sign() > 0 && !soldOwn { // the others have sold what was bought before the first order, or given to them
 			quantity, cost = quantity.Add(p.Held), cost.Add(p.Invested())
 		}
 	}

@@ -13,6 +13,7 @@ import (
 	"hedgehog/exchange/decimal"
 	"hedgehog/storage"
 	"hedgehog/storage/replicated"
+	"hedgehog/strategy"
 	"hedgehog/strategy/trader"
 )
 
@@ -27,6 +28,7 @@ const (
 type Cluster interface {
 	Cluster() (id string, generation int64)
 	Changed() <-chan struct{}
+	CheckKnown(strategy.ClusterVersion) error
 	Change(context.Context, replicated.Command) (replicated.Result, error)
 }
 
@@ -208,6 +210,10 @@ func (s *Search) addSymbol(ctx context.Context, change *replicated.UnclaimedChan
 		if err != nil {
 			return now, err
 		}
+		l.Own = decimal.Max(l.Own, coins.Own) // once a book has recovered, its orders no longer show that
+		if s.cluster.CheckKnown(strategy.OwnCoinsAdopted.Since()) != nil {
+			l.Own = decimal.Zero
+		}
 		if !l.matters(rules) {
 			if listed {
 				change.Ended = append(change.Ended, rules.Name)
@@ -222,7 +228,7 @@ func (s *Search) addSymbol(ctx context.Context, change *replicated.UnclaimedChan
 		change.Coins = append(change.Coins, coins)
 	}
 	// One reading is not enough: the log may lack a sale of a book.
-	now.lacking = coins.Open == 0 && !isSellable(rules, balance.Sub(a.confirmed[rules.BaseAsset]), &coins)
+	now.lacking = coins.Open == 0 && coins.Own.IsZero() && !isSellable(rules, balance.Sub(a.confirmed[rules.BaseAsset]), &coins)
 	if now.lacking && last.lacking {
 		change.Ended = append(change.Ended, rules.Name)
 	}

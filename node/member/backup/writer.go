@@ -33,6 +33,9 @@ type Config struct {
 	Now   func() time.Time
 	// Paused, if not nil, reports whether the node's state is known to be wrong, so that it must not be backed up.
 	Paused func() bool
+	// Changed, if not nil, returns a channel that is closed when the settings may have changed. A start with the user's own coins is
+	// then backed up at once, since no order at the exchange would let a restore find it.
+	Changed func() <-chan struct{}
 	// WriteFile writes a backup's file; nil: atomicfile.WriteDurably.
 	WriteFile func(path string, write func(io.Writer) error) error
 }
@@ -60,10 +63,10 @@ func New(c Config, db *replicated.DB, cluster func() (id string, generation int6
 	return &Writer{config: c, db: db, cluster: cluster, log: log, wake: make(chan struct{}, 1)}
 }
 
-// Run writes a backup whenever the state has changed, at most one in Config.Every, until ctx ends.
+// Run writes a backup whenever the state has changed, at most one in Config.Every, until ctx ends. See also Config.Changed.
 func (w *Writer) Run(ctx context.Context) error {
 	for {
-		began := time.Now()
+		began, adopted := time.Now(), w.latestAdoption(ctx)
 		err := w.backUp(ctx)
 		if ctx.Err() != nil {
 			return context.Cause(ctx)
@@ -73,13 +76,41 @@ func (w *Writer) Run(ctx context.Context) error {
 			pause, w.stalled = w.config.Every, false
 		}
 		w.report(err)
+		if err := w.wait(ctx, pause, adopted); err != nil {
+			return err
+		}
+	}
+}
+
+// wait blocks for a pause, or until an upgrade waits or an adoption follows the one with an id.
+func (w *Writer) wait(ctx context.Context, pause time.Duration, adopted string) error {
+	for due := time.After(pause); ; {
+		var changed <-chan struct{}
+		if w.config.Changed != nil {
+			changed = w.config.Changed()
+		}
+		if w.latestAdoption(ctx) != adopted {
+			return nil
+		}
 		select {
-		case <-time.After(pause):
+		case <-changed:
+		case <-due:
+			return nil
 		case <-w.wake:
+			return nil
 		case <-ctx.Done():
 			return context.Cause(ctx)
 		}
 	}
+}
+
+// latestAdoption returns the request id of the latest start with own coins, or "".
+func (w *Writer) latestAdoption(ctx context.Context) string {
+	all, _ := w.db.Adoptions(ctx) // the next backup reports a database that cannot be read
+	if len(all.Receipts) == 0 {
+		return ""
+	}
+	return all.Receipts[len(all.Receipts)-1].RequestID
 }
 
 // WriteBeforeUpgrade has Run write the backup from before an upgrade, in place of its next regular one. It blocks until that has
