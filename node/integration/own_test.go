@@ -195,6 +195,8 @@ func TestOwnCoinsThatCannotBeTakenAreRefused(t *testing.T) {
 		r.wantOwnRefused(r.ownRequest("10", ownDeal), "would use 1600 of the limit of 1500")
 		r.send("PUT /limits", `{"assets":{"USDT":{"symbol_budget":"1500"}}}`)
 		r.wantOwnRefused(r.ownRequest("10", ownDeal), "--symbol-budget")
+		r.send("PUT /limits", `{"assets":{"USDT":{"daily_loss":"130"}}}`) // a deal with cash loses 118
+		r.wantOwnRefused(r.ownRequest("10@105", ownDeal), "daily loss limit of 130")
 		r.send("PUT /limits", `{}`)
 		r.send("POST /halt", `{"level":"sell"}`)
 		r.hold("SOL", "100", 15)
@@ -492,5 +494,26 @@ func TestOwnCoinsWaitForTheLastNode(t *testing.T) {
 		} {
 			wantTexts(t, string(r.request(route, body, http.StatusConflict)), "--own is new in this release", "upgrade node old")
 		}
+	})
+}
+
+func TestForecastNamesTheOwnCoins(t *testing.T) {
+	withOwnCoins(t, 5000, func(r *tightRun) {
+		for request, want := range map[[2]string]string{
+			{"2", `"strategy":"manual","trailing_stop":"5%"`}: "SOLUSDT/manual: takes 2 SOL of yours; stop 95",
+			{"2@105", `"strategy":"manual","stop_loss":"5%"`}: "SOLUSDT/manual: takes 2 SOL of yours; at a price of 100, the stop may sell at once; stop 99.75",
+			{"10@105", ownDeal}: "SOLUSDT/dca: takes 10 SOL of yours; no stop; buy orders 0 → 2; sell orders 0 → 1",
+		} {
+			start := r.ownRequest(request[0], request[1])
+			start.DryRun = true
+			effects := orFail(r.first().Start(r.t.Context(), start))(r.t).Effects
+			if len(effects.Books) != 1 || effects.Books[0].Text != want || effects.Risky != strings.Contains(want, "at once") {
+				r.t.Errorf("the effects are %+v, want %q", effects, want)
+			}
+		}
+		const start = `{"weights":{"SOL":"0.25"},"trading":{"budget":"800"},"own":{"SOL":{"quantity":"5"}}}`
+		p := &problemRun{faultyCluster: &faultyCluster{testCluster: r.testCluster}}
+		wantTexts(r.t, string(p.request("POST /dry-run/baskets/core/start", start, http.StatusOK)),
+			"takes 5 SOL of yours; sells 3 SOL", `"risky":true`)
 	})
 }

@@ -123,16 +123,20 @@ func checkNamed(c *entryChange) error {
 // spender is a book or a basket. The zero value buys nothing.
 type spender struct {
 	quote   string
-	book    strategy.Settings // its budget is what one position may use now
-	symbols []string          // or samples of them
-	slots   int               // the number of positions that can be open together
-	adds    decimal.Decimal   // what a portfolio gets regularly
+	book    strategy.Settings  // its budget is what one position may use now
+	symbols []string           // or samples of them
+	slots   int                // the number of positions that can be open together
+	adds    decimal.Decimal    // what a portfolio gets regularly
+	own     *strategy.Position // the first that the command begins with the user's coins; may be nil
 }
 
 // spendersOf returns the subject of a change before and after it.
 func (st *Settings) spendersOf(ctx context.Context, q *inquiry, c *entryChange) (before, after spender, err error) {
 	if c.basket == nil {
 		after, err = st.bookSpender(ctx, q, c.symbol, *c.after)
+		if q.adoption != nil {
+			after.own = q.adoption.Symbols[0].Positions[0]
+		}
 		if err == nil && c.exists {
 			before, err = st.bookSpender(ctx, q, c.symbol, *c.before)
 		}
@@ -193,6 +197,10 @@ func (s *spender) plannedLoss(q *inquiry) (worst decimal.Decimal) {
 		}
 		loss, err := dca.PlannedLoss(market, &s.book)
 		if err == nil { // the checks of the strategy report invalid settings
+			worst = decimal.Max(worst, loss)
+		}
+		if s.own != nil {
+			loss, _ = dca.OwnLoss(market, &s.book, s.own) // likewise
 			worst = decimal.Max(worst, loss)
 		}
 	}

@@ -12,7 +12,20 @@ func PlannedLoss(m strategy.Market, s *strategy.Settings) (loss decimal.Decimal,
 	if err != nil {
 		return loss, err
 	}
-	terms := directionOf(s)
+	return lossOf(m, directionOf(s), orders), nil
+}
+
+// OwnLoss is PlannedLoss for a position that begins with the user's own coins. It counts from their value at the handover.
+func OwnLoss(m strategy.Market, s *strategy.Settings, p *strategy.Position) (decimal.Decimal, error) {
+	orders, err := PlanOf(m, s, p, p.Since)
+	if err != nil {
+		return decimal.Zero, err
+	}
+	orders[0].Price, orders[0].Amount = p.Own.MarketPrice, p.Own.MarketPrice.Mul(p.Own.Quantity)
+	return lossOf(m, p.Terms, orders), nil
+}
+
+func lossOf(m strategy.Market, terms strategy.Terms, orders []Purchase) (loss decimal.Decimal) {
 	var held, cost decimal.Decimal
 	for i, o := range orders {
 		if i > 0 && orders[i-1].Stop.Sign() > 0 && terms.Stopped(o.Price, orders[i-1].Stop) {
@@ -25,5 +38,5 @@ func PlannedLoss(m strategy.Market, s *strategy.Settings) (loss decimal.Decimal,
 		}
 		held, cost = held.Add(quantity), cost.Add(quantity.Mul(o.Price))
 	}
-	return loss, nil
+	return loss
 }
