@@ -15,15 +15,22 @@ const inlineIssueKinds: Plugin = {
   },
 };
 
-/** Leaves the ligatures out of the editor's font. They are two fifths of its size, and would show != as another sign. */
-const dropLigatures: Plugin = {
-  name: "drop-ligatures",
+/** What the fonts do without, by a part of their file names. */
+const fontCuts = {
+  // The ligatures are two fifths of its size, and would show != as another sign.
+  "jetbrains-mono": { noLayoutClosure: true },
+  // The page has no text that is thinner than normal, or heavier than bold.
+  "inter-latin": { variationAxes: { wght: { min: 400, max: 700 } } },
+};
+
+const shrinkFonts: Plugin = {
+  name: "shrink-fonts",
   async generateBundle(_, bundle) {
     const characters = String.fromCodePoint(...Array(0x2300).keys()); // the Latin letters, punctuation and mathematical signs
     for (const file of Object.values(bundle)) {
-      if (file.type === "asset" && file.fileName.includes("jetbrains-mono")) {
-        const options = { targetFormat: "woff2", noLayoutClosure: true };
-        file.source = await subsetFont(Buffer.from(file.source), characters, options);
+      const [, cut] = Object.entries(fontCuts).find(([name]) => file.fileName.includes(name)) ?? [];
+      if (file.type === "asset" && cut) {
+        file.source = await subsetFont(Buffer.from(file.source), characters, { targetFormat: "woff2", ...cut });
       }
     }
   },
@@ -32,7 +39,7 @@ const dropLigatures: Plugin = {
 export default defineConfig({
   base: "./", // a proxy can serve the page in a sub-path
   oxc: { jsx: { runtime: "automatic", importSource: "preact" } },
-  plugins: [inlineIssueKinds, dropLigatures],
+  plugins: [inlineIssueKinds, shrinkFonts],
   define: { "typeof process": '"undefined"' }, // leaves out the debug log of the editor's parser
   build: {
     outDir: "dist/page",

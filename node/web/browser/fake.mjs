@@ -258,6 +258,7 @@ export async function play(page, w) {
     if (path === "/positions/preview") return answer({});
     if (path === "/equity") return answer(w.equity.filter((p) => p.time_us >= Number(since_us)));
     if (path === "/why") return answer(w.why ?? { time_us: 0, books: [] });
+    if (/^\/baskets\/.*\/signals$/.test(path)) return answer(w.signals);
     if (path === "/indicators") return answer(w.indicators);
     const answers = {
       "/symbols": w.settings, "/strategies": w.strategies, "/orders": w.orders, "/fills": w.fills, "/positions/fills": w.positionFills, "/trades": w.trades,
@@ -265,7 +266,7 @@ export async function play(page, w) {
       ...Object.fromEntries(w.backtests.map((b) => [`/backtests/${b.id}`, b])), "/scripts/examples": [{ name: "cross", summary: "Follows two averages", source: "warmup = 9" }],
       "/history": { symbol, listed: true, stored: w.stored ?? [], download: w.download && { symbol, ...w.download } }, "/scripts/reference": [],
       "/trading/events": w.tradingEvents, "/overview": w.overview, "/balances": w.balances, "/baskets": w.baskets,
-      "/baskets/core/signals": w.signals, "/profit/report": w.profitReport, "/account": { ...w.overview.account, fees: { maker: "0.001", taker: "0.001" } },
+      "/profit/report": w.profitReport, "/account": { ...w.overview.account, fees: { maker: "0.001", taker: "0.001" } },
     };
     return path in answers ? answer(answers[path]) : answer({ error: "no such address" }, 404);
   });

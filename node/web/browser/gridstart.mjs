@@ -38,7 +38,10 @@ await run([
       await page.getByRole("menuitem", { name: /^grid/ }).click();
       await dialog.getByText("the low and the high of the last 30").waitFor();
       const labels = await dialog.locator(".field:visible > :first-child").allTextContents();
-      check(labels.join() === "Strategy,Symbol,Lower price,Upper price,Levels,Stop price,Budget", `it shows ${labels}`);
+      check(
+        labels.join() === "Strategy,Symbol,Lower price,Upper price,Levels,Stop price,Budget,Start",
+        `it shows ${labels}`,
+      );
       check(await dialog.getByRole("checkbox", { name: "Buy now for the levels above" }).isChecked(), "not ticked");
       const real = (await get("/strategies")).find((s) => s.name === "grid").params.map((p) => ({ ...p, help: "" }));
       check(JSON.stringify(real) === JSON.stringify(grid.params), `the fake grid differs from ${JSON.stringify(real)}`);

@@ -10,12 +10,14 @@ import { steps as dca } from "./states/dca.mjs";
 import { steps as effects } from "./states/effects.mjs";
 import { steps as grid } from "./states/grid.mjs";
 import { steps as overview } from "./states/overview.mjs";
+import { steps as own } from "./states/own.mjs";
 import { steps as perpetuals } from "./states/perpetuals.mjs";
 import { steps as position } from "./states/position.mjs";
 import { steps as reports } from "./states/reports.mjs";
 import { steps as results } from "./states/results.mjs";
 import { steps as shell } from "./states/shell.mjs";
 import { steps as sight } from "./states/sight.mjs";
+import { steps as signals } from "./states/signals.mjs";
 import { steps as single } from "./states/single.mjs";
 import { steps as start } from "./states/start.mjs";
 import { steps as symbol } from "./states/symbol.mjs";
@@ -39,6 +41,8 @@ const views = {
   position,
   dca,
   grid,
+  own,
+  signals,
   sight,
 };
 const half = process.argv[3];

@@ -38,6 +38,8 @@ import type {
   ResultsQuery,
   Session,
   Settings,
+  Signal,
+  SignalAnswer,
   SignalRecord,
   SignalSecret,
   StartedSymbols,
@@ -268,6 +270,8 @@ export const stopBasketNow = (name: string, sell: boolean) =>
 export const removeBasket = (name: string) => call<unknown>("DELETE", `/baskets/${encodeURIComponent(name)}`);
 export const signals = (name: string) =>
   call<SignalRecord[]>("GET", `/baskets/${encodeURIComponent(name)}/signals`).then(data);
+export const sendSignal = (name: string, signal: Signal) =>
+  post<SignalAnswer>("POST", `/baskets/${encodeURIComponent(name)}/signals`, signal);
 export const newSecret = (name: string) =>
   call<SignalSecret>("POST", `/baskets/${encodeURIComponent(name)}/secret`).then(data);
 export const previewStop = (r: StopPreviewRequest, signal: AbortSignal) =>

@@ -117,7 +117,7 @@ function sell(b: Basket, action: string): void {
 function remove(b: Basket): void {
   confirm(() => ({
     title: `Remove ${kindOf(b)} ${b.name}?`,
-    text: `Its settings${hasWeights(b) ? ", webhook URL and list of signals" : ""} are deleted. Its orders and profits stay in the history.`,
+    text: `Its settings${kindOf(b) !== "basket" ? ", webhook URL and list of signals" : ""} are deleted. Its orders and profits stay in the history.`,
     action: "Remove",
     danger: true,
     ended: useObstacle(b, (now) => now.status === "off", "runs again"),

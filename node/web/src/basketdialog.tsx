@@ -5,12 +5,14 @@ import * as api from "./api";
 import type { Basket, BasketChange } from "./api.gen";
 import { isEmpty, needsStart, stoppedIn } from "./basketdraft";
 import { MoneyBadge } from "./frame/money";
+import type { Kind } from "./portfolio/draft";
+import { showSignals } from "./signals/deals";
 import { withMoney } from "./start/plan";
 import { overview, status } from "./store";
 import { DialogForm, Notice } from "./ui";
 
 interface Props {
-  kind: "basket" | "portfolio";
+  kind: Kind;
   name: string;
   /** Missing for a new one. */
   basket: Basket | undefined;
@@ -36,6 +38,7 @@ export function BasketDialog({ kind, name, basket, start, change, valid, unsaved
       ready={valid && (start || !isEmpty(change))}
       settings={`basket/${name}`}
       values={[name, change]}
+      next={change.on_signal ? () => showSignals(name, true) : undefined}
       outlook={outlook}
       note={<MoneyBadge />}
       warning={

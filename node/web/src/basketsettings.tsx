@@ -115,6 +115,8 @@ function BasketForm({
         quote: assetsOf(tested.symbols[0]!)[1],
       }),
   });
+  const waited = Boolean(basket?.on_signal);
+  const [{ onSignal }, setStart] = useEntries({ onSignal: waited });
   const quote = rule.quote.trim().toUpperCase();
   const symbols = symbolsOf(rule.symbols, quote);
   const onBench = tested?.testedIn(symbols.join());
@@ -143,7 +145,7 @@ function BasketForm({
   const { trading, list } = book
     ? changesOf(strategy, book, { ...draft, strategy: tested?.unsaved?.id ?? draft.strategy }, declared)
     : { trading: settingsOf(draft, first), list: [] };
-  const change = { ...ruleChange(rule, basket), trading };
+  const change = { ...ruleChange(rule, basket), ...(onSignal !== waited && { on_signal: onSignal }), trading };
   const field = (key: keyof Rule) => ({ value: rule[key], set: (text: string) => setRule({ [key]: text }) });
   const valid = faultsOf(strategy, draft).length === 0 && !symbolsFault && !countFault(rule.hold);
   const [sample = ""] = symbols;
@@ -177,7 +179,7 @@ function BasketForm({
           />
         )}
         <Input
-          label="Max positions"
+          label={onSignal ? "Max deals" : "Max positions"}
           help="Each gets an equal share of the budget."
           decimal
           error={countFault(rule.hold)}
@@ -197,7 +199,7 @@ function BasketForm({
   );
   return (
     <BasketDialog
-      kind="basket"
+      kind={onSignal ? "signal basket" : "basket"}
       name={name}
       basket={basket}
       start={start}
@@ -216,6 +218,7 @@ function BasketForm({
           changes={list}
           source={tested?.unsaved?.source}
           period={tested?.period}
+          onSignal={onSignal}
         />
       }
     >
@@ -248,6 +251,7 @@ function BasketForm({
         quote={quote}
         slots={Number(rule.hold) || 1}
         below={members}
+        signal={{ on: onSignal, set: (onSignal) => setStart({ onSignal }) }}
         beside={!basket && <Input label="Name" error={nameFault} value={name} set={(text) => setName(text.trim())} />}
       />
     </BasketDialog>

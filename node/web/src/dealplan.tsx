@@ -3,8 +3,8 @@
 import { useState } from "preact/hooks";
 import * as api from "./api";
 import type { ChangedDeal, Position } from "./api.gen";
-import { sign, sum } from "./decimal";
-import { budget, numberOf, textOf } from "./draft";
+import { sum } from "./decimal";
+import { positiveIn } from "./draft";
 import { count, fixed, money, percent, sentence } from "./format";
 import { HaltNote } from "./frame/halt";
 import { MoneyBadge } from "./frame/money";
@@ -78,12 +78,6 @@ function withdraw(of: Position): void {
   });
 }
 
-/** Returns the number in an input if it is above 0. */
-function positive(text: string): string | undefined {
-  const typed = numberOf(textOf(budget, text));
-  return typed !== null && sign(typed) > 0 ? typed : undefined;
-}
-
 function AddFunds({ of }: { of: Position }) {
   const p = usePosition(of);
   const halt = overview.value?.account.halt.level;
@@ -92,7 +86,7 @@ function AddFunds({ of }: { of: Position }) {
   const [requestID] = useState(api.newRequestID);
   const [amountText, setAmount] = useState("");
   const [priceText, setPrice] = useState("");
-  const [spend, price] = [positive(amountText), positive(priceText)];
+  const [spend, price] = [positiveIn(amountText), positiveIn(priceText)];
   const badPrice = priceText.trim() !== "" && !price;
   const funds = spend && !badPrice ? { spend, ...(price && { price }) } : null;
   const balances = useAnswer(api.balances);

@@ -46,6 +46,7 @@ export const exitNames: Record<NonNullable<Position["exit"]>, string> = {
   take_profit: "take-profit",
   max_age: "maximum age",
   manual: "manual",
+  signal: "signal",
   halt: "halt",
   liquidation: "liquidation",
   exchange: "exchange",

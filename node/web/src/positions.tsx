@@ -47,7 +47,8 @@ export function nameColumns<T>(of: (row: T) => Position, detail: (row: T) => str
         <b class={of(row).short ? "direction falls" : "direction"}>{termsOf(of(row))}</b>
       </>
     );
-  const entryName = (row: T) => of(row).entry_name && <span class="dim"> {of(row).entry_name}</span>;
+  const origin = (row: T) => (of(row).own ? "own coins" : of(row).entry_name);
+  const entryName = (row: T) => origin(row) && <span class="dim"> {origin(row)}</span>;
   if (ofSymbol) {
     const cell = (row: T) => (
       <>
@@ -67,7 +68,8 @@ export function nameColumns<T>(of: (row: T) => Position, detail: (row: T) => str
       <SymbolName symbol={of(row).symbol} quote={quoteOf(of(row))} link />
       <small class="narrow dim">
         {of(row).book}
-        {terms(row)} · {detail(row)}
+        {terms(row)} · {of(row).own && "own coins · "}
+        {detail(row)}
       </small>
     </>
   );

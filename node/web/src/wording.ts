@@ -46,6 +46,9 @@ const fields = new Map([
   ["quote", "quote asset"],
   ["every", "schedule"],
   ["add", "deposit"],
+  ["own", "your"],
+  ["max_delay", "the maximum delay of"],
+  ["min_profit", "the minimum profit"],
 ]);
 
 export const positionName = (p: { symbol: string; book: string; number: number }) =>

@@ -27,7 +27,12 @@ const names = {
 const usual = { pause: "10m", leverage: 1, first_scale: 1, rsi_period: 14, rsi_minutes: 15, width: 0.1, minutes: 15 };
 
 /** The exits that the node refuses for a strategy, of those that the user types. */
-const refused = { grid: ["stop_loss", "take_profit"], dca: ["take_profit"], "dca-short": ["take_profit"] };
+const refused = {
+  grid: ["stop_loss", "trailing_stop", "take_profit"],
+  "grid in a basket": ["take_profit"],
+  dca: ["take_profit"],
+  "dca-short": ["take_profit"],
+};
 
 /** What the user types: the least value, and the size and the number of the steps above it. */
 const inputs = {
@@ -42,6 +47,9 @@ const inputs = {
   deviation: [1, 0.5, 4],
   rsi_below: [20, 5, 12],
   levels: [3, 1, 30],
+  trailing_stop: [2, 1, 20],
+  quantity: [100, 25, 16],
+  price_paid: [0.3, 0.125, 4],
 };
 
 /** The prices that the user types begin with these values. A range is typed as a whole, so that it is valid. */
@@ -84,7 +92,7 @@ async function fieldsIn(root, strategy) {
 }
 
 /** The fields that are no settings. */
-const others = /^(name|start|store_trades.*|trailing_take_profit.*|slippage|first|safety)$/;
+const others = /^(name|start|store_trades.*|trailing_take_profit.*|slippage|first|safety|quantity|price_paid)$/;
 
 /** Checks that a request has the values of the fields, and no other unusual ones. It does not compare the ignored settings. */
 function compare({ strategy, params, ...common }, fields, ignored = []) {
@@ -225,6 +233,64 @@ async function useStartForm(page, w, user) {
   check(started === JSON.stringify(trading), `it starts ${started}, after a forecast of ${JSON.stringify(trading)}`);
 }
 
+/** Presses Start, and returns the path and the body of the request. The node refuses the forecast, so the dialog stays open. */
+async function tryStart(page, w) {
+  const { root, start } = dialogOf(page);
+  w.dryRun = () => [200, { effects: { risky: false, books: [] }, failed: { "": "not now" } }];
+  await start.click();
+  await root.getByRole("alert").getByText("Not now").waitFor();
+  await start.waitFor();
+  const request = (await page.requests()).findLast((r) => /\/dry-run\/.*\/start$/.test(r.url()));
+  return { path: request.url().split("/dry-run")[1], ...request.postDataJSON() };
+}
+
+async function useSignals(page, w, user) {
+  const dialog = dialogOf(page);
+  const when = dialog.root.getByRole("combobox", { name: "Start" });
+  await page.getByRole("button", { name: "Start a strategy" }).first().click();
+  await field(dialog.root, "Budget").fill("1000");
+  await dialog.root.getByText("More settings").click();
+  for (let step = 0; step < 12; step++) {
+    await switchTo(user, dialog, "strategy", ["dca", "grid", "trend"]);
+    const subject = await subjectIn(dialog.root);
+    await edit(user, dialog.root, subject);
+    const choices = await when.locator("option").allTextContents();
+    await switchTo(user, { start: (label) => when.selectOption({ label }) }, "start", choices);
+    await edit(user, dialog.root, subject);
+    const { path, symbols, on_signal = false, trading } = await tryStart(page, w);
+    const waits = (await when.inputValue()).startsWith("signal");
+    check(on_signal === waits && path.startsWith("/baskets/") === waits, `it sends ${path}, on_signal ${on_signal}`);
+    check(`${symbols}` === subject.symbol, `it starts ${symbols}`);
+    const strategy = waits && trading.strategy === "grid" ? "grid in a basket" : trading.strategy;
+    check(trading.strategy === subject.strategy, `it starts ${trading.strategy}`);
+    compare({ ...trading, strategy }, await fieldsIn(dialog.root, subject.strategy));
+  }
+}
+
+async function useCoins(page, w, user) {
+  const { root } = dialogOf(page);
+  const uses = { "Hold with exits": "manual", dca: "dca", grid: "grid" };
+  w.balances = [{ asset: "XRP", free: "500", locked: "0", books: "0" }];
+  await button(page, "Use my coins").click();
+  await button(root, "Use these coins: XRP").click();
+  await button(root, "dca").click();
+  await field(root, "Budget").fill("1000");
+  const ids = new Set();
+  for (let step = 0; step < 12; step++) {
+    await switchTo(user, { use: (name) => button(root, name).click() }, "use", Object.keys(uses));
+    const strategy = uses[await root.locator(".segments [aria-pressed=true]").textContent()];
+    for (let i = 0; i < 2; i++) await edit(user, root, { strategy, symbol: "XRPUSDT" });
+    const { own, request_id, trading } = await tryStart(page, w);
+    const fields = await fieldsIn(root, strategy);
+    const shown = ["quantity", "price_paid"].map((name) => fields.find((f) => f.name === name).value);
+    check(`${shown}` === `${[own.quantity, own.price ?? 0].map(Number)}`, `${shown} is sent as ${JSON.stringify(own)}`);
+    check(trading.strategy === strategy, `it starts ${trading.strategy}`);
+    compare(trading, fields, strategy === "manual" ? ["budget"] : []); // holding spends nothing
+    ids.add(request_id);
+  }
+  check(ids.size === 1, `one handover has ${ids.size} ids`);
+}
+
 async function useWorkbench(page, w, user) {
   const [bench, dialog] = [benchOf(page), dialogOf(page)];
   const [sliders, exits] = [page.locator(".sliders"), page.locator("[popover] .form")];
@@ -259,6 +325,14 @@ export const steps = [
   [
     "the start form sends its fields, whatever is switched",
     () => within(withStrategies, (page, w) => walk((user) => useStartForm(page, w, user)), { expected }),
+  ],
+  [
+    "the start form sends its fields, with or without a signal",
+    () => within(withStrategies, (page, w) => walk((user) => useSignals(page, w, user)), { expected }),
+  ],
+  [
+    "the form for own coins sends its fields, whatever they are used for",
+    () => within(withStrategies, (page, w) => walk((user) => useCoins(page, w, user)), { expected }),
   ],
   [
     "the workbench tests and starts its fields, whatever is switched",

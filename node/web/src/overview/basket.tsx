@@ -6,37 +6,27 @@ import { basketItems } from "../basketactions";
 import { changeBasket, startBasket } from "../basketsettings";
 import { budgetText } from "../budget";
 import { compact, count, money, stamp } from "../format";
+import { memberState } from "../memberstates";
 import { holds } from "../orders";
-import { hasWeights } from "../portfolio/draft";
+import { hasWeights, titleOf } from "../portfolio/draft";
 import { Portfolio } from "../portfolio/view";
+import { Deals } from "../signals/deals";
 import { now } from "../store";
 import { Button, type Column, DialogForm, Menu, Nothing, openDialog, Search, SymbolName, Table } from "../ui";
 import { showWhy } from "../why";
 import { baskets, positions } from "./data";
 
-export const memberStates: Record<BasketMember["state"], string> = {
-  open: "Has a position",
-  ready: "Ready",
-  waiting: "At max positions",
-  blocked: "Blocked",
-  leaving: "Leaving",
-  stopped: "Stopped",
-  failed: "Failed",
-  delisted: "Delisted",
-};
-
 export function showMembers(name: string): void {
   openDialog(() => {
     const b = baskets.value?.find((other) => other.name === name);
     return (
-      <DialogForm
-        title={b ? `${hasWeights(b) ? "Portfolio" : "Basket"} ${name}` : name}
-        note={b && <Buttons basket={b} />}
-      >
+      <DialogForm title={b ? `${titleOf(b)} ${name}` : name} note={b && <Buttons basket={b} />}>
         {!b ? (
           <p class="dim">It does not exist any more.</p>
         ) : hasWeights(b) ? (
-          <Portfolio basket={b} states={memberStates} />
+          <Portfolio basket={b} />
+        ) : b.on_signal ? (
+          <Deals basket={b} fresh={false} />
         ) : (
           <Members basket={b} />
         )}
@@ -77,7 +67,7 @@ function Members({ basket: b }: { basket: Basket }) {
   ];
   const state = (m: BasketMember) => (
     <>
-      {memberStates[m.state]} <span class="dim">{m.reason}</span>
+      {memberState(m)} <span class="dim">{m.reason}</span>
     </>
   );
   return (

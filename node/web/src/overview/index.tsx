@@ -27,7 +27,7 @@ export function OverviewView() {
         <LatestActivity />
       </div>
       <div class="row narrow extras">
-        <Button kind="quiet" need="trade" onClick={startPortfolio}>
+        <Button kind="quiet" need="trade" onClick={() => startPortfolio()}>
           Start a portfolio
         </Button>
         <Button kind="quiet" need="trade" onClick={() => startBasket()}>

@@ -8,7 +8,8 @@ import { budgetText } from "../budget";
 import { add, multiply, sign } from "../decimal";
 import { tradingError } from "../failures";
 import { money, price, rough, share } from "../format";
-import { hasWeights, kindOf } from "../portfolio/draft";
+import { memberState } from "../memberstates";
+import { hasWeights, kindOf, titleOf } from "../portfolio/draft";
 import { startPortfolio } from "../portfolio/form";
 import { decimalsOf, pauseOf, priceOf, profits, statuses, tickers } from "../prices";
 import { resultsPath } from "../route";
@@ -36,7 +37,8 @@ import {
   stateName,
   Table,
 } from "../ui";
-import { memberStates, showMembers } from "./basket";
+import { showBalances } from "./balances";
+import { showMembers } from "./basket";
 import { baskets, heldPositions, rates } from "./data";
 import { type BasketRow, budgetOf, type Row, rowsOf, type StrategyRow, search } from "./rows";
 
@@ -63,7 +65,10 @@ export function Strategies() {
   const tools = (
     <>
       {!none && <Filter text={sought} set={setSought} />}
-      <Button kind="quiet" class="wide" need="trade" onClick={startPortfolio}>
+      <Button kind="quiet" class="wide" need="trade" onClick={showBalances}>
+        Use my coins
+      </Button>
+      <Button kind="quiet" class="wide" need="trade" onClick={() => startPortfolio()}>
         Start a portfolio
       </Button>
       <Button kind="quiet" class="wide" need="trade" onClick={() => startBasket()}>
@@ -218,13 +223,11 @@ function Name({ row: r, open, toggle }: { row: Row; open: boolean; toggle: (key:
           <b>
             {r.removed
               ? "Removed"
-              : hasWeights(r.basket)
-                ? "Portfolio"
-                : r.basket.symbols
-                  ? "Basket"
-                  : `Top ${r.basket.top}`}
+              : kindOf(r.basket) === "basket" && !r.basket.symbols
+                ? `Top ${r.basket.top}`
+                : titleOf(r.basket)}
           </b>{" "}
-          <span class="unseen">{hasWeights(r.basket) ? r.name : `basket ${r.name}`}</span>
+          <span class="unseen">{kindOf(r.basket) === "basket" ? `basket ${r.name}` : r.name}</span>
         </button>
       ) : (
         <SymbolName symbol={r.symbol} quote={r.quote} link />
@@ -256,7 +259,7 @@ function Day({ row: r }: { row: Row }) {
     return (
       <button type="button" class="link" onClick={() => showMembers(r.name)}>
         {hasWeights(r.basket) ? "Weights" : `${r.basket.open} of ${r.basket.hold}`}
-        <span class="wide">{hasWeights(r.basket) ? " and signals" : " positions"}</span>
+        <span class="wide">{hasWeights(r.basket) ? " and signals" : r.basket.on_signal ? " deals" : " positions"}</span>
       </button>
     );
   }
@@ -277,9 +280,9 @@ function RowState({ row: r }: { row: Line }) {
   const problem = ("symbol" in r && r.book?.reason) || of?.halted || tradingError(of, r.name);
   return (
     <span class="row">
-      {member && member.state !== "open" && member.state !== "ready" ? (
+      {member && member.state !== "open" && (member.state !== "ready" || member.signal) ? (
         <span class={member.state === "failed" ? "danger" : "dim"} title={member.reason}>
-          {memberStates[member.state]}
+          {memberState(member)}
         </span>
       ) : (
         <State {...standingOf(r)} />
@@ -352,7 +355,9 @@ function Actions({ row: r }: { row: Row }) {
         resultsItem(r.name),
         hasWeights(r.basket)
           ? { name: "Weights", help: "Allocation, signals and webhook URL", run: () => showMembers(r.name) }
-          : { name: "Symbols", help: "Included and excluded symbols", run: () => showMembers(r.name) },
+          : r.basket.on_signal
+            ? { name: "Signals", help: "Pairs, signals and webhook URL", run: () => showMembers(r.name) }
+            : { name: "Symbols", help: "Included and excluded symbols", run: () => showMembers(r.name) },
         ...basketItems(r.basket, r.sum.holding),
       ]}
     />

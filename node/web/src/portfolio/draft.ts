@@ -14,8 +14,13 @@ export type Draft = Record<
 /** Reports whether a basket has weights. */
 export const hasWeights = (b: Basket): boolean => b.cash !== undefined;
 
+export type Kind = "basket" | "signal basket" | "portfolio";
+
 /** Returns what users call it: the API has portfolios among its baskets. */
-export const kindOf = (b: Basket) => (hasWeights(b) ? "portfolio" : "basket");
+export const kindOf = (b: Basket): Kind => (hasWeights(b) ? "portfolio" : b.on_signal ? "signal basket" : "basket");
+
+/** Is kindOf for the start of a title. */
+export const titleOf = (b: Basket) => kindOf(b).replace(/^./, (first) => first.toUpperCase());
 
 const inPercent = (fraction = "0") => (sign(fraction) !== 0 ? trim(multiply(fraction, "100")) : "");
 

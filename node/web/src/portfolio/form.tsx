@@ -10,10 +10,15 @@ import { leverage, percentHint } from "../draft";
 import { useEntries } from "../form";
 import { change, dayUS, fixed, rough, sentence } from "../format";
 import { Loaded } from "../loaded";
+import { coinsOf, type Owned } from "../own/coins";
+import { CoinFields, includedText } from "../own/fields";
+import { HandoverOutlook } from "../own/outlook";
+import { assets } from "../prices";
 import { freeToInvest } from "../profit";
 import { availableText, FieldInput } from "../start/fields";
 import { NoHistory, periodName, WhoseMoney } from "../start/outlook";
 import { overview } from "../store";
+import { useDay } from "../symbol/day";
 import { Change, Input, Loading, Notice, openDialog, Select, useAnswer } from "../ui";
 import { reword } from "../wording";
 import { useLoaded } from "../workbench/load";
@@ -21,20 +26,39 @@ import { changeOf, type Draft, draftOf, faultsOf, hasPerpetuals, weightsHint } f
 
 const schedules = { never: "Never", day: "Daily", week: "Weekly", month: "Monthly", quarter: "Quarterly" };
 
-/** Opens the form for a new portfolio. */
-export function startPortfolio(): void {
+/** Opens the form for a new portfolio, which can begin with the user's coins. */
+export function startPortfolio(owned?: Owned): void {
   openDialog(() => (
     <Loaded title="Portfolio" load={api.baskets}>
-      {(all) => <PortfolioForm all={all} basket={undefined} start />}
+      {(all) => <PortfolioForm all={all} basket={undefined} start owned={owned} />}
     </Loaded>
   ));
 }
 
-export function PortfolioForm({ all, basket, start }: { all: Basket[]; basket: Basket | undefined; start: boolean }) {
+interface Props {
+  all: Basket[];
+  basket: Basket | undefined;
+  start: boolean;
+  owned?: Owned | undefined;
+}
+
+export function PortfolioForm({ all, basket, start, owned }: Props) {
+  const [handover, setHandover] = useState(owned?.handover);
+  const { last } = useDay(handover?.symbol ?? "");
+  const [asset = "", ownQuote = ""] = handover ? assets(handover.symbol) : [];
   const [name, setName] = useState(basket?.name ?? "portfolio");
-  const [draft, setDraft] = useEntries(draftOf(basket, overview.value?.account.limits, overview.value?.default_quote));
+  const [draft, setDraft] = useEntries({
+    ...draftOf(basket, overview.value?.account.limits, overview.value?.default_quote),
+    // Any lower weight could sell coins, so it must be the user's choice.
+    ...(handover && { budget: "", weights: `${asset}=100%`, quote: ownQuote }),
+  });
   const faults = faultsOf(draft);
-  const valid = Object.keys(faults).length === 0;
+  const coins = handover && coinsOf(handover);
+  const valid = Object.keys(faults).length === 0 && coins !== null;
+  const change = {
+    ...changeOf(draft, basket && draftOf(basket)),
+    ...(coins && { own: { [asset]: coins }, request_id: handover.requestID }),
+  };
   const taken = !basket && all.some((b) => b.name === name);
   const nameFault = name === "" ? "Enter a name." : taken ? `A portfolio or basket named ${name} already exists.` : "";
   const field = (key: keyof Draft) => ({
@@ -56,22 +80,43 @@ export function PortfolioForm({ all, basket, start }: { all: Basket[]; basket: B
       name={name}
       basket={basket}
       start={start}
-      change={changeOf(draft, basket && draftOf(basket))}
+      change={change}
       valid={valid && !nameFault}
-      outlook={<Outlook draft={draft} valid={valid} quote={quote} />}
+      outlook={
+        handover ? (
+          <HandoverOutlook
+            handover={handover}
+            last={last}
+            start={valid && !nameFault ? api.startBasket(name, change) : null}
+            values={[name, change]}
+          />
+        ) : (
+          <Outlook draft={draft} valid={valid} quote={quote} />
+        )
+      }
     >
+      {handover && (
+        <CoinFields
+          handover={handover}
+          set={setHandover}
+          use="portfolio"
+          choose={(use) => use !== "portfolio" && owned!.reopen(handover, use)}
+          last={last}
+        />
+      )}
       {!basket && (
         <div class="fields">
           <Input label="Name" error={nameFault} value={name} set={(text) => setName(text.trim())} />
-          <Input label="Quote asset" {...field("quote")} />
+          {!handover && <Input label="Quote asset" {...field("quote")} />}
         </div>
       )}
       <Input
         label="Budget"
-        help={`The initial investment.${availableText(free, quote)}`}
+        help={`${handover ? includedText(handover, last) : "The initial investment."}${availableText(free, quote)}`}
         unit={quote}
         decimal
         {...field("budget")}
+        {...(handover && draft.budget === "" && { error: "" })}
       />
       <Input
         label="Weights"

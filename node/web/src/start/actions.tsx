@@ -11,12 +11,13 @@ import { isDCA } from "../ownparams";
 import { statuses } from "../prices";
 import { Proceeds } from "../proceeds";
 import { strategyPath } from "../route";
+import { showSignals } from "../signals/deals";
 import { holdingsOf, useHoldings } from "../subject";
 import { confirm, type MenuItem } from "../ui";
 import { readDraft, readSetup, writeBook } from "../workbench/saved";
 import { tab } from "../workbench/tab";
 import { changeStrategy, startStrategy } from "./open";
-import { byHand, inPortfolio } from "./plan";
+import { byHand, groupOf, inPortfolio } from "./plan";
 
 type Items = (MenuItem | false)[];
 
@@ -73,7 +74,12 @@ export function stopItems(symbol: string, { book, status, strategy }: Book, hold
 export function strategyItems(symbol: string, b: Book, holding: number): Items {
   if (b.basket) {
     return [
-      { name: `${inPortfolio(b) ? "Portfolio" : "Basket"} settings…`, need: "trade", run: () => changeBasket(b.book) },
+      { name: `${groupOf(b)} settings…`, need: "trade", run: () => changeBasket(b.book) },
+      Boolean(b.signal) && {
+        name: "Signals",
+        help: "Start a deal, or get the webhook URL",
+        run: () => showSignals(b.book),
+      },
       b.status === "on" && !inPortfolio(b) && { name: "Exclude…", need: "trade", run: () => leaveOut(symbol, b.book) },
     ];
   }

@@ -1,59 +1,18 @@
-// The fields of dca that say when a position starts, and what it buys.
+// The fields of dca that say what a deal buys.
 
 import { afterLoss, beforeLoss } from "../budget";
 import { group } from "../decimal";
 import { type Draft, rangeOf, wantOf, withParams } from "../draft";
 import { useTyped } from "../form";
 import { sentence } from "../format";
-import { isOn, isShortDCA, usualValues } from "../ownparams";
-import { Input, Select } from "../ui";
+import { isShortDCA } from "../ownparams";
+import { Input } from "../ui";
 import { type Amounts, amountsOf, positive, withAmounts } from "./amounts";
 import type { GroupProps } from "./props";
-
-const rsiParams = ["rsi_below", "rsi_period", "rsi_minutes"];
+import { rsiParams } from "./when";
 
 /** The parameters that Start and Orders have the fields for. */
 export const dealParams = [...rsiParams, "first_scale", "safety_orders", "deviation", "step_scale", "volume_scale"];
-
-export function Start({ draft, set, input, fields }: GroupProps) {
-  // A 0 on the way to another number does not switch the RSI off.
-  const [typed, setTyped] = useTyped((text: string) => text === draft.params.rsi_below);
-  const waits = isOn(draft.params.rsi_below);
-  const byRSI = typed !== null || waits;
-  const short = isShortDCA(draft.strategy);
-  const defaults = Object.fromEntries(fields.filter((f) => rsiParams.includes(f.name)).map((f) => [f.name, f.default]));
-  const choose = (start: string) => {
-    setTyped(null);
-    set(withParams(draft, start === "rsi" ? { rsi_below: usualValues.rsi_below } : defaults));
-  };
-  const setLevel = (text: string) => {
-    setTyped(text);
-    set(withParams(draft, { rsi_below: text }));
-  };
-  return (
-    <div class={byRSI ? "settings quarters" : "fields"}>
-      <Select
-        label="Start"
-        value={byRSI ? "rsi" : "once"}
-        set={choose}
-        help={byRSI ? "" : `${short ? "Sells short" : "Buys"} whenever it holds nothing.`}
-      >
-        <option value="once">At once</option>
-        <option value="rsi">{short ? "RSI above" : "RSI below"}</option>
-      </Select>
-      {byRSI && (
-        <>
-          {input("rsi_below", {
-            help: waits ? "" : `With ${short ? "0 or 100" : "0"}, it starts at once.`,
-            set: setLevel,
-          })}
-          {input("rsi_period", { help: "" })}
-          {input("rsi_minutes", { help: "" })}
-        </>
-      )}
-    </div>
-  );
-}
 
 /** Completes the amounts that the user has typed. One that is missing equals the other. */
 const complete = ({ first, safety }: Partial<Amounts>): Amounts => ({
@@ -63,7 +22,15 @@ const complete = ({ first, safety }: Partial<Amounts>): Amounts => ({
 
 /** The amounts follow the budget. Once the user types one, the budget follows them, until the user changes that. */
 export function Orders(
-  p: GroupProps & { quote: string; perpetual: boolean; slots: number; lost: string; rejected: string | undefined },
+  p: GroupProps & {
+    quote: string;
+    perpetual: boolean;
+    slots: number;
+    lost: string;
+    rejected: string | undefined;
+    /** Whether the user's coins replace the first purchase, so that the amounts would not be those of the first deal. */
+    owned: boolean;
+  },
 ) {
   const { draft, input, slots } = p;
   const withTyped = (d: Draft, some: Partial<Amounts>) =>
@@ -105,12 +72,13 @@ export function Orders(
         Orders
         <small>
           {slots > 1 && `of ${slots} positions `}
-          {p.perpetual && "have margins that "}add up to {whole}
+          {p.perpetual && "have margins that "}
+          {p.owned ? "and your coins " : ""}add up to {whole}
         </small>
       </h3>
       <div class="settings short">
-        {amount("first", short ? "First sale" : "First purchase", "The base order.", fault)}
-        {amount("safety", "Safety order size", "Of the first one.")}
+        {!p.owned && amount("first", short ? "First sale" : "First purchase", "The base order.", fault)}
+        {!p.owned && amount("safety", "Safety order size", "Of the first one.")}
         {sizing("safety_orders", "How many.")}
         {input("deviation", { help: `The ${short ? "rise" : "fall"} to the first one.` })}
         {input("step_scale", { help: "Factor for distances." })}

@@ -1,7 +1,7 @@
 // What the node's dry run finds that a grid's form would buy, place, keep and cancel.
 
 import * as api from "../api";
-import type { Effect, EffectOrder, Position } from "../api.gen";
+import type { Coins, Effect, EffectOrder, Position } from "../api.gen";
 import { multiply } from "../decimal";
 import { count, nothing, quantity, rough, sentence } from "../format";
 import { holds } from "../orders";
@@ -16,6 +16,8 @@ import { openOrders } from "./ladder";
 export interface GridChange {
   book: string;
   trading: object;
+  /** The user's coins that it begins with. */
+  own?: Coins;
   starts: boolean;
 }
 

@@ -21,6 +21,7 @@ interface Props {
   source: string | undefined;
   /** Whether it is a new strategy of one symbol, and so holds nothing yet. */
   fresh?: boolean;
+  onSignal?: boolean;
   quote: string;
   /** The number of equal parts of the budget. */
   slots: number;
@@ -39,7 +40,7 @@ const winsOf = ({ win, wins_per_stop: wins = 0, quote }: DealRisk) =>
     : "A position without a safety order earns nothing after fees.";
 
 /** The node finds the loss of a new built-in strategy on spot, and of dca in a perpetual. Otherwise, and without its answer, all counts as invested. */
-export function Loss({ draft, valid, declared, source, fresh, symbol, quote, slots, chart }: Props) {
+export function Loss({ draft, valid, declared, source, fresh, onSignal, symbol, quote, slots, chart }: Props) {
   const [stop, typed] = [stopOf(draft, declared), numberOf(draft.common.budget ?? "")];
   const budget = Number(typed) > 0 ? typed : null;
   const ends = isOn(draft.common.stop_price);
@@ -60,7 +61,8 @@ export function Loss({ draft, valid, declared, source, fresh, symbol, quote, slo
     budget === null ? `Enter a budget to see what a ${name} costs` : `One ${name} costs about ${amount(loss)}`;
   const afterwards = (
     <span class="afterwards">
-      {resumption(draft)} {ends && "Only the stop price ends the strategy."}
+      {onSignal ? "The next signal starts a new deal, so the loss can repeat." : resumption(draft)}{" "}
+      {ends && "Only the stop price ends the strategy."}
     </span>
   );
   if (isDeal) {

@@ -44,12 +44,14 @@ interface Props {
   tested?: Tested | null;
   /** Whether it is a new strategy of one symbol. */
   fresh?: boolean;
+  /** Whether its deals wait for signals, which a backtest here does not have. */
+  onSignal?: boolean;
 }
 
 /** The outlook for a symbol. With unasked, it downloads missing history itself. */
 export function Outlook({ unasked, ...p }: Props & { unasked: boolean }) {
   const { symbol, draft } = p;
-  const history = useLoaded(byHand(draft) ? null : symbol, () => api.history(symbol), {
+  const history = useLoaded(byHand(draft) || p.onSignal ? null : symbol, () => api.history(symbol), {
     again: (h) => (h?.download?.state === "running" ? 500 : 0),
   });
   const known = history.data?.symbol === symbol ? history.data : null;
@@ -112,7 +114,8 @@ interface Basis {
 }
 
 function Consequences(p: Props & Shares & Basis) {
-  const { symbol, draft, valid, changes, source, period, on, tested } = p;
+  const { symbol, draft, valid, changes, source, period, tested } = p;
+  const on = p.onSignal ? null : p.on;
   // Without the workbench's period, the prices that end a strategy are meant for today.
   const dropsEnds = !tested && !period && ends.some((name) => isOn(draft.common[name]));
   const settings = settingsOf(tested?.draft ?? (dropsEnds ? withoutEnds(draft) : draft), symbol);
@@ -155,7 +158,11 @@ function Consequences(p: Props & Shares & Basis) {
       </h3>
       {chart && note && <small class="dim">{note}</small>}
       <Gaps gaps={chart?.gaps} />
-      {chart?.result.flaws ? (
+      {p.onSignal ? (
+        <Notice title="No backtest">
+          The result depends on your signals. To test past ones, use <code>hedgehog backtest --signals</code>.
+        </Notice>
+      ) : chart?.result.flaws ? (
         <Flaws flaws={chart.result.flaws} title="The backtest is invalid" />
       ) : chart ? (
         <Backtest chart={chart} old={test.busy || !valid} />
@@ -300,7 +307,7 @@ export function NoHistory({
   );
 }
 
-function Halt() {
+export function Halt() {
   if (!overview.value?.account.halt.level) return null;
   return (
     <Notice tone="danger" icon="halt" title="Trading is halted">

@@ -25,6 +25,10 @@ export const budgetOfBook = (b: Pick<Book, "strategy" | "budget">): string => (b
 /** Reports whether settings are those of a portfolio's symbol. */
 export const inPortfolio = (b: Pick<Book, "strategy">): boolean => b.strategy === "follow";
 
+/** Returns what the book of a basket belongs to, as the start of a title. */
+export const groupOf = (b: Pick<Book, "strategy" | "signal">) =>
+  inPortfolio(b) ? "Portfolio" : b.signal ? "Signal basket" : "Basket";
+
 /** Returns the strategy of a book. The node lists none for manual orders. */
 export function strategyOf(book: Book, all: Strategy[]): Strategy {
   return (

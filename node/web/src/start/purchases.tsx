@@ -82,7 +82,7 @@ function Purchases({ symbol, short, rows, note, old }: Props) {
     <tr key={r.number} class={unreached.includes(r) ? "dim" : undefined}>
       <th scope="row">
         <span class="sign">
-          {r.number >= firstAdded ? "Added" : r.number || "First"}
+          {r.own ? "Own coins" : r.number >= firstAdded ? "Added" : r.number || "First"}
           {r.filled && <Icon name="check" class="accent" />}
           {r.filled && <span class="unseen">filled</span>}
         </span>

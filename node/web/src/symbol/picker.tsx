@@ -9,7 +9,13 @@ import "./symbol.css";
 
 const listed = 50;
 
-export function SymbolPicker(p: { symbol: string; class: string; choose: (s: Settings) => void }) {
+interface Props {
+  choose: (s: Settings) => void;
+  /** Reports whether a symbol is offered. By default all are. */
+  offers?: ((symbol: string) => boolean) | undefined;
+}
+
+export function SymbolPicker(p: Props & { symbol: string; class: string }) {
   const button = (
     <>
       <SymbolName symbol={p.symbol} />
@@ -20,6 +26,7 @@ export function SymbolPicker(p: { symbol: string; class: string; choose: (s: Set
     <Popover label={`Symbol: ${p.symbol}`} class={p.class} button={button}>
       {(close) => (
         <Matches
+          offers={p.offers}
           choose={(s) => {
             close();
             p.choose(s);
@@ -30,14 +37,14 @@ export function SymbolPicker(p: { symbol: string; class: string; choose: (s: Set
   );
 }
 
-function Matches({ choose }: { choose: (s: Settings) => void }) {
+function Matches({ choose, offers = () => true }: Props) {
   const [text, setText] = useState("");
   const all = useAnswer(api.settings);
   const sought = text.toUpperCase().replace(/[\s/_-]/g, ""); // BTC/USDT finds BTCUSDT
   const rank = (s: Settings) =>
     s.symbol === sought ? 0 : (s.symbol.startsWith(sought) ? 1 : 3) + (s.books.length > 0 ? 0 : 1);
   const found = (all ?? [])
-    .filter((s) => s.symbol.replace(/[/_-]/g, "").includes(sought))
+    .filter((s) => offers(s.symbol) && s.symbol.replace(/[/_-]/g, "").includes(sought))
     .sort((a, b) => rank(a) - rank(b));
   const onKey = (e: KeyboardEvent) => {
     if (e.key.startsWith("Arrow")) moveFocus(e, "ArrowUp", "ArrowDown");

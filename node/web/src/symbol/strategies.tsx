@@ -13,7 +13,7 @@ import { sumOf } from "../profit";
 import { rangeText } from "../results/grid";
 import { backtest, stopItems, strategyItems } from "../start/actions";
 import { changeStrategy, startStrategy } from "../start/open";
-import { budgetOfBook, byHand, inPortfolio, strategyOf } from "../start/plan";
+import { budgetOfBook, byHand, groupOf, inPortfolio, strategyOf } from "../start/plan";
 import { Badge, Button, Empty, Gain, Icon, Loading, Menu, Meter, State, useAnswer } from "../ui";
 import { AtRisk, useWhy, WhyLine } from "../why";
 import type { Feed } from "./feed";
@@ -88,7 +88,7 @@ function Card({ symbol, book: b, why, strategy, profit: p, held }: CardProps) {
         <small>
           <State status={b.status} holding={held.length} pausedUntil={pauseOf(symbol, b.book)} />
         </small>
-        {b.basket && <Badge>{inPortfolio(b) ? "Portfolio" : "Basket"}</Badge>}
+        {b.basket && <Badge>{groupOf(b)}</Badge>}
         {total && (
           <span class="row end">
             <Gain amount={total.profit} asset={quote} />

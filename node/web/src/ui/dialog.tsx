@@ -67,6 +67,8 @@ interface FormProps {
   ready?: boolean;
   /** Called on submit. The returned text is shown as a notice; the message of an error is shown in the dialog. */
   run?: (send: Send) => Promise<string>;
+  /** Called after a success, when the dialog has closed. It can open the next one. */
+  next?: (() => void) | undefined;
   /** The settings that the form changes, as a subject of api.versions. The form must be inside Loaded. */
   settings?: string;
   /** What it shows of the positions that it sells, from useHoldings. */
@@ -135,6 +137,7 @@ export function DialogForm(p: FormProps) {
       const done = await run(send);
       closeDialog();
       say(done);
+      p.next?.();
     } catch (e) {
       setError(reword((e as Error).message));
       setBusy(false);

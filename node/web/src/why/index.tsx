@@ -183,7 +183,8 @@ function PositionDialog({ of }: { of: Position }) {
           {preview?.purchases && <PlacedPurchases of={p} rows={preview.purchases} />}
         </PositionOutcome>
       )}
-      {part(p.short ? "Why it sold short" : "Why it bought", p.entry_decision, "No entry decision was recorded.")}
+      {(!p.own || p.entry_decision) &&
+        part(p.short ? "Why it sold short" : "Why it bought", p.entry_decision, "No entry decision was recorded.")}
       {p.end_time || p.exit
         ? part(p.short ? "Why it covered" : "Why it sold", p.exit_decision, "No exit decision was recorded.")
         : part(p.short ? "Latest buy order" : "Latest sell order", latestExit(p), "The position is still open.")}

@@ -50,6 +50,7 @@ export const reasons: Record<ClosedPosition["reason"], string> = {
   take_profit: "Take-profit",
   max_age: "Max age",
   manual: "Manual",
+  signal: "Signal",
   halt: "Halt",
   liquidation: "Liquidation",
   exchange: "Exchange",
