@@ -3,6 +3,7 @@ package e2e_test
 import (
 	"flag"
 	"fmt"
+	"net/http"
 	"os"
 	"os/exec"
 	"slices"
@@ -96,6 +97,22 @@ func (d *debian) install(file string, s *services) {
 	}
 }
 
+// openWebhooks opens the port for a proxy, and then with a certificate. Setup must refuse what the unit does not permit.
+func (d *debian) openWebhooks(s *services) {
+	d.t.Helper()
+	s.setup(d.terminals, turn{"6 webhooks", "6"}, turn{"1 closed", "2"}, turn{"Port", "443"}, turn{"below 1024.*Port", ""}).finish(0, "Caddy")
+	checkServesOnlySignals(d.terminals, http.DefaultClient, "http://127.0.0.1:8443")
+
+	cert, key, client := loopbackCertificate(d.t)
+	d.shell("echo '" + cert + "' >/etc/hedgehog/cert.pem; cp /etc/hedgehog/cert.pem /tmp; umask 077; echo '" + key + "' >/etc/key.pem")
+	setup := s.setup(d.terminals, turn{"6 webhooks", "6"}, turn{"1 closed", "3"}, turn{"certificate chain", "/tmp/cert.pem"},
+		turn{"cannot read.*certificate chain", "/etc/hedgehog/cert.pem"}, turn{"its private key", "/etc/key.pem"})
+	d.shell(setup.await(`install -o .*/etc/hedgehog/`))
+	setup.answer(turn{"certificate chain", "/etc/hedgehog/cert.pem"}, turn{"its private key", "/etc/hedgehog/key.pem"}, turn{"Port", ""})
+	setup.finish(0, "Forward port 443")
+	checkServesOnlySignals(d.terminals, client, "https://127.0.0.1:8443")
+}
+
 func TestServiceUnderSystemd(t *testing.T) {
 	if *serverRoot == "" {
 		t.Skip("make systemd-check runs it, with a system to boot")
@@ -143,6 +160,9 @@ func TestServiceUnderSystemd(t *testing.T) {
 	d.shell("cmp /usr/bin/hedgehog /proc/$(systemctl show --value --property MainPID hedgehog)/exe")
 	buy("ETHUSDT")
 	d.shell("hedgehog alerts test")
+
+	t.Log("open the port for webhooks")
+	d.openWebhooks(s)
 
 	t.Log("lose the node, and restore it")
 	d.await("hedgehog restore /var/lib/hedgehog/backups --data-dir /tmp/test | grep 'open positions *3'")

@@ -72,14 +72,14 @@ func (s *setup) confirmStart() {
 }
 
 func (s *setup) askChange() {
-	const money, key, alerts, limits, nothing = 0, 1, 2, 3, 4
+	const money, key, alerts, limits, nothing, webhooks = 0, 1, 2, 3, 4, 5 // scripts rely on the numbers
 	if s.lacksToken() {
 		s.Sayf("\nCommands have no valid access token. To store only that, press Enter here; the next question asks for it.")
 	}
 	if s.before.Account.Wallet != nil && !s.before.cluster {
 		s.Sayf("\nTo begin again with play money, choose 1, and keep the exchange and the money.")
 	}
-	chosen := s.Choose("Change", nothing, "exchange or money", "API key", "alerts", "limits", "nothing")
+	chosen := s.Choose("Change", nothing, "exchange or money", "API key", "alerts", "limits", "nothing", "webhooks")
 	if s.lacksToken() {
 		s.askToken()
 	}
@@ -91,6 +91,8 @@ func (s *setup) askChange() {
 	switch {
 	case chosen == alerts:
 		s.askAlerts()
+	case chosen == webhooks:
+		s.askWebhooks()
 	case chosen == limits && s.limits == nil:
 		s.changeLimits()
 	case chosen == nothing && len(s.secrets) == 0 && s.token == "":

@@ -38,7 +38,7 @@ const equivalents = "  hedgehog config new --defaults\n" +
 func Command() *cli.Command {
 	return &cli.Command{
 		Name:  "setup",
-		Usage: "set up this server: exchange, API key, alerts and limits",
+		Usage: "set up this server: exchange, API key, alerts, limits and webhooks",
 		Description: "It asks questions, checks each answer, and changes nothing before the last one. Run it again to see\n" +
 			"the present state and to change one thing, such as play money to real money:\n\n" +
 			"  hedgehog setup\n\n" +
@@ -59,6 +59,8 @@ type setup struct {
 	running bool         // the node runs, and not only for setup
 	before  state
 	plan
+
+	askedWebhooks bool // so the summary says how to reach their port
 }
 
 // plan is the result of the answers.

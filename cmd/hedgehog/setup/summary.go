@@ -62,6 +62,7 @@ func (s *setup) describe(now state) {
 		process = "not running"
 	}
 	row("Heartbeat", heartbeat)
+	row("Webhooks", s.webhookText())
 	row("Node", process)
 	row("Settings", s.path)
 	row("Backups", cmp.Or(s.node.BackupDir, "off"))
@@ -96,6 +97,7 @@ func (s *setup) conclude() error {
 	if !s.running {
 		s.Sayf("\nStart the node, and keep it running:\n  %s", s.startCommand())
 	}
+	s.describeWebhooks()
 	s.describeLogin()
 	return nil
 }
@@ -117,7 +119,14 @@ func (s *setup) startCommand() string {
 
 func (s *setup) describeLogin() {
 	host, port, _ := net.SplitHostPort(strings.TrimPrefix(command.LocalURL(s.node.HTTP), "http://"))
-	if port == "" || s.node.HTTPCert != "" {
+	if port == "" {
+		return
+	}
+	if s.node.HTTPCert != "" {
+		if s.settings["http-cert"] != "" {
+			s.Sayf("\nThe web UI now needs https. Open https://%s, where a browser warns that the certificate has another name.",
+				net.JoinHostPort(host, port))
+		}
 		return
 	}
 	server := "SERVER"
