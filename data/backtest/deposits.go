@@ -36,7 +36,8 @@ func (g *growth) until(end exchange.Micros, equity float64) {
 func (p *Portfolio) addDeposits(deposits []deposit, days performance.Periods) {
 	p.deposits = deposits
 	initial := p.Wallet
-	g := growth{deposits: deposits, equity: initial.RoughFloat64(), factor: 1}
+	start := initial.Add(p.EarlierProfit).RoughFloat64()
+	g := growth{deposits: deposits, equity: start, factor: 1}
 	peak := 1.0
 	for i := range p.Curve {
 		point, end := &p.Curve[i], p.To+1
@@ -51,7 +52,7 @@ func (p *Portfolio) addDeposits(deposits []deposit, days performance.Periods) {
 	p.Wallet = initial.Add(g.added)
 	p.ProfitShare = p.Profit.DivRound(p.Wallet, sharePlaces)
 
-	g = growth{deposits: deposits, equity: initial.RoughFloat64(), factor: 1}
+	g = growth{deposits: deposits, equity: start, factor: 1}
 	days.Adjust(func(at exchange.Micros, equity float64) float64 {
 		g.until(at, equity)
 		return g.factor
@@ -67,7 +68,7 @@ func (p *Portfolio) addDeposits(deposits []deposit, days performance.Periods) {
 func (r *Result) rebase(from, to decimal.Decimal) {
 	r.Settings.Budget, r.Annual = to, performance.Annual{}
 	r.ProfitShare, r.MaxDrawdownShare = r.Profit.DivRound(to, sharePlaces), r.MaxDrawdown.DivRound(to, sharePlaces)
-	r.BuyAndHold, _ = performance.BuyAndHold(to, to, r.held(to))
+	r.BuyAndHold, _ = performance.BuyAndHoldAfter(r.EarlierProfit, to, to, r.held(to))
 	r.Exposure = r.Exposure.Mul(from).DivRound(to, sharePlaces)
 	for n := range r.Curve {
 		r.Curve[n].Equity = r.Curve[n].Equity.Add(to.Sub(from))

@@ -59,7 +59,7 @@ func (p *Portfolio) holdWallet(w *wallet) {
 
 // hold sets the figures of buy and hold. holdings has one for each result; see performance.BuyAndHold. equity is nil without curves.
 func (p *Performance) hold(budget, whole decimal.Decimal, equity *heldEquity, results []Result, holdings ...performance.Holding) {
-	p.BuyAndHold, p.BuyAndHoldShare = performance.BuyAndHold(budget, whole, holdings...)
+	p.BuyAndHold, p.BuyAndHoldShare = performance.BuyAndHoldAfter(p.EarlierProfit, budget, whole, holdings...)
 	if equity == nil {
 		return
 	}

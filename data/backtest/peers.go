@@ -77,9 +77,9 @@ func (r *run) calmUntil() exchange.Micros {
 		}
 	}
 	if q.looks < q.calm && !r.hasSeenAll() {
-		return max(q.looks, r.nextEvent())
+		return min(max(q.looks, r.nextEvent()), r.nextSignal())
 	}
-	return q.calm
+	return min(q.calm, r.nextSignal())
 }
 
 // skipCalm lets the first run of a schedule skip the trades before any run may change something, and at most those before a time. It

@@ -76,6 +76,9 @@ func NewPeriod(batches [][]exchange.Trade, candles *Candles, memory int64) *Peri
 	return p
 }
 
+// FirstPrice returns the price of the first trade.
+func (p *Period) FirstPrice() exchange.Units { return p.batches[0][0].Price }
+
 // Task returns the backtest of the period with a configuration. Its Config must be used only with its Trades.
 func (p *Period) Task(config Config) Task {
 	config.period = p

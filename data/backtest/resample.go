@@ -30,13 +30,13 @@ const (
 	pieces = minResampled
 )
 
-// resample sets Resampled if there are enough cycles, by a circular block bootstrap of the changes of the equity. initial
-// is the equity at the start.
-func (p *Performance) resample(curve []Point, initial decimal.Decimal) {
+// resample sets Resampled if there are enough cycles, by a circular block bootstrap of the changes of the equity. budget
+// is the equity at the start, without EarlierProfit.
+func (p *Performance) resample(curve []Point, budget decimal.Decimal) {
 	if p.Cycles < minResampled || len(curve) == 0 {
 		return
 	}
-	n, start, missed := len(curve), initial.RoughFloat64(), p.missedDrawdown(curve)
+	n, start, missed := len(curve), budget.Add(p.EarlierProfit).RoughFloat64(), p.missedDrawdown(curve)
 	changes, before := make([]float64, n), start
 	for i := range curve {
 		equity := curve[i].Equity.RoughFloat64()
@@ -58,7 +58,7 @@ func (p *Performance) resample(curve []Point, initial decimal.Decimal) {
 				}
 			}
 		}
-		shares[i], drawdowns[i] = max(equity/start-1, -most), min(1-lowest+missed, most)
+		shares[i], drawdowns[i] = max(equity/budget.RoughFloat64()-1, -most), min(1-lowest+missed, most)
 	}
 	p.Resampled = &Resampled{ProfitShare: rangeOf(shares), MaxDrawdownShare: rangeOf(drawdowns)}
 }

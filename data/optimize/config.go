@@ -31,6 +31,8 @@ type Config struct {
 	Backtest backtest.Config
 	// Hold, if it is not 0, is the number of slots that the markets share. The budget is then that of all together.
 	Hold int
+	// Signals, unless nil, begin and end the deals in these slots.
+	Signals *backtest.Signals
 	// Wallet, if it is not 0, is the initial balance that all markets spend. Profits and drawdowns are then shares of it.
 	Wallet decimal.Decimal
 	// Distance is the risk limit on the distance of buy orders, or 0. Trials ignore it, but the report warns if it affects the best.

@@ -82,6 +82,9 @@ func New(config Config, markets []Market, windows []Window, store Store) (*Study
 		s.in, s.out = append(s.in, newPart(markets, w.From, w.Split, memory)), append(s.out, newPart(markets, w.Split, w.To, memory))
 		s.searches = append(s.searches, config.search())
 	}
+	if err := s.checkOwn(s.config.Backtest.Settings); err != nil {
+		return nil, fmt.Errorf("optimize: %w", err)
+	}
 	perWindow, _ := config.trialsPerWindow()
 	s.progress.Trials = perWindow * len(windows)
 	return s, nil
@@ -97,6 +100,21 @@ func (s *Study) validate(settings strategy.Settings) error {
 		c.Settings = settings
 		if err := c.Validate(); err != nil {
 			return fmt.Errorf("%s: %w", m.Symbol.Name, err)
+		}
+	}
+	return nil
+}
+
+// checkOwn returns an error if the strategy cannot begin one of the parts with its own coins.
+func (s *Study) checkOwn(settings strategy.Settings) error {
+	if s.config.Backtest.Own == nil {
+		return nil
+	}
+	c := s.markets[0].backtest(s.config.Backtest)
+	c.Settings = settings
+	for _, p := range slices.Concat(s.in, s.out) {
+		if err := c.CheckOwn(p.periods[0].FirstPrice().Decimal()); err != nil {
+			return err
 		}
 	}
 	return nil
@@ -150,7 +168,7 @@ func (s *Study) propose(trials *[]Trial) []proposal {
 			var err error
 			p.settings, err = s.config.Backtest.Definition.WithExits(p.settings)
 			if err == nil {
-				err = s.validate(p.settings)
+				err = cmp.Or(s.validate(p.settings), s.checkOwn(p.settings))
 			}
 			if err != nil {
 				p.invalid = true
@@ -234,11 +252,11 @@ func (s *Study) runTrial(ctx context.Context, t *Trial) error {
 	config := s.config.Backtest
 	config.Settings = t.Settings
 	var err error
-	t.In, err = s.in[t.Window].run(ctx, config, s.config.Hold, s.config.Wallet)
+	t.In, err = s.in[t.Window].run(ctx, config, &s.config)
 	if err != nil {
 		return fmt.Errorf("in sample: %w", err)
 	}
-	t.Out, err = s.out[t.Window].run(ctx, config, s.config.Hold, s.config.Wallet)
+	t.Out, err = s.out[t.Window].run(ctx, config, &s.config)
 	if err != nil {
 		return fmt.Errorf("out of sample: %w", err)
 	}

@@ -21,3 +21,14 @@ func BuyAndHold(budget, whole decimal.Decimal, holdings ...Holding) (profit, sha
 	}
 	return profit.Round(exchange.UnitPlaces), share.Round(SharePlaces)
 }
+
+// BuyAndHoldAfter is BuyAndHold for a budget that includes the cost of the user's own coins. earlier is what these had gained before
+// the first prices. It is invested too, and is part of the profit.
+func BuyAndHoldAfter(earlier, budget, whole decimal.Decimal, holdings ...Holding) (profit, share decimal.Decimal) {
+	profit, share = BuyAndHold(budget.Add(earlier), whole, holdings...)
+	if earlier.IsZero() {
+		return profit, share
+	}
+	profit = profit.Add(earlier)
+	return profit.Round(exchange.UnitPlaces), profit.DivRound(budget, SharePlaces)
+}

@@ -44,6 +44,9 @@ type BacktestRequest struct {
 	// The fields of a Book that differ from those of the named book, or from the defaults of their strategy if there
 	// is no such book.
 	Settings json.RawMessage `json:"settings,omitempty" value:"book"`
+	// Coins of the user with which manual, dca or grid begins, at the first price. The budget includes their cost. Not with symbols or
+	// compare_live. In a search, they have no price.
+	Own *strategy.Coins `json:"own,omitempty"`
 	// Continue after missing trades. Otherwise the backtest fails.
 	AllowHoles bool `json:"allow_holes,omitempty"`
 	// A script to test without storing it. It takes the place of the strategy of the settings, which is "draft" without a

@@ -59,7 +59,9 @@ func OptimizeCommand() *cli.Command {
 			&cli.IntFlag{Name: "top", Usage: "show the best `N` of each window", Value: 10},
 			&cli.IntFlag{Name: "hold", Usage: "let `N` of the symbols be open at a time, each with an equal part of the budget", DefaultText: "each has the budget"},
 			&cli.StringSliceFlag{Name: "symbols", Usage: "instead of arguments, let these `ASSETS` or symbols share the budget, such as BTC,ETH,SOL"},
-			candlesFlag(), walletFlag(),
+			&cli.StringFlag{Name: "signals", Usage: "begin and end deals on the signals in `FILE`: JSON lines with a time, or CSV with the header " +
+				"time,symbol,action"},
+			maxDelayFlag(), candlesFlag(), walletFlag(),
 		}, tradeFlags(), setupFlags(), []cli.Flag{
 			allColumnsFlag(), csvFlag(), command.TokenFlag(), command.TimezoneFlag(), command.JSONFlag(),
 		}),
@@ -145,7 +147,7 @@ func runOptimize(c *cli.Context) (err error) {
 	s.symbols, r.Hold = r.Symbols, s.config.Hold
 	r.Varied = c.StringSlice("param")
 	r.Minutes = formerMinutes(c, s.name)
-	s.config.Wallet = r.Wallet
+	s.config.Wallet, s.config.Signals = r.Wallet, r.Signals
 	var read command.Fraction
 	b, err := start(c, db, &r, s.memory, load.Hooks{Progress: read.Set})
 	if err != nil {
@@ -257,7 +259,10 @@ func runStudy(c *cli.Context, s search, markets []optimize.Market, studies *stor
 		return nil, err
 	}
 	report.Warnings = slices.Insert(report.Warnings, 0, append(definition.Warnings(), optimize.Shortened(markets)...)...)
-	return &outcome{Study: s.name, Symbol: s.symbol(), Trades: definition.AllTrades(), Kept: study.Progress().Kept, Choices: definition.Choices, Report: report}, nil
+	return &outcome{
+		Study: s.name, Symbol: s.symbol(), Trades: definition.AllTrades(), Kept: study.Progress().Kept, Choices: definition.Choices,
+		Own: definition.Own, OnSignal: definition.Signals != "", Report: report,
+	}, nil
 }
 
 // progressLine returns the progress of a study.

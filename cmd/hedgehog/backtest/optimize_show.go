@@ -133,6 +133,7 @@ func readStudy(c *cli.Context, db *storage.DB, name string) (*outcome, error) {
 	return &outcome{
 		Study: name, Symbol: study.Symbol, Trades: definition.AllTrades(), Kept: len(trials),
 		Choices: definition.Choices, Wallet: definition.Wallet, hold: definition.Hold, Report: report, Source: "the last run",
+		Own: definition.Own, OnSignal: definition.Signals != "",
 		generated: hasGeneratedPrices(c, definition), candles: definition.CandleMinutes > 0,
 	}, nil
 }

@@ -31,6 +31,9 @@ type outcome struct {
 	// Wallet, if it is not 0, is the amount of which the shares are fractions.
 	Wallet decimal.Decimal `json:"wallet,omitzero"`
 	hold   int             // the slots of a basket, or 0
+	// Own is the quantity of the own coins with which each part begins, and OnSignal reports whether signals begin the deals.
+	Own      decimal.Decimal `json:"own,omitzero"`
+	OnSignal bool            `json:"on_signal,omitempty"`
 	optimize.Report
 	incomplete
 	data      string // where the market data is from; empty for a saved optimization
@@ -89,6 +92,12 @@ func (o *outcome) text(top int, zone *time.Location) func(io.Writer) {
 		fmt.Fprintf(w, "current settings, from %s: %s\n", o.Source, settingsText(&o.Base, o.Choices))
 		if o.hold > 0 {
 			command.Sentence(w, "basket: the symbols share the budget in %s", human.Count(o.hold, "slot"))
+		}
+		if o.OnSignal {
+			command.Sentence(w, "signals: they begin and end the deals; 'hedgehog backtest' shows what becomes of them")
+		}
+		if !o.Own.IsZero() {
+			command.Sentence(w, "own coins: each part begins with %s, at its first price", o.Own)
 		}
 		if !o.Wallet.IsZero() {
 			fmt.Fprintf(w, "wallet: %s, which counts as the budget in all percentages\n", o.Wallet)

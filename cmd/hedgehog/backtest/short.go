@@ -17,9 +17,9 @@ import (
 // writeShort writes the report that fits a screen. It begins with what was tested, and ends with the verdict, which thus stays on the
 // screen. Without notes and warnings, it fits 24 lines of 80 columns.
 func writeShort(w io.Writer, b *load.Backtest, p *backtest.Portfolio, notes []string, zone *time.Location) {
-	command.Sentence(w, "%s: %s with %s", report.PortfolioTitle(*p), strategiesOf(b), fundsOf(b))
+	command.Sentence(w, "%s: %s with %s", report.PortfolioTitle(*p), strategiesOf(b), fundsOf(b, p))
 	command.Sentence(w, "from %s to %s", command.FormatMinute(p.From, zone), command.FormatMinute(p.To, zone))
-	writeSentences(w, notes)
+	writeSentences(w, slices.Concat(notes, report.Starts(p)))
 	command.Sentence(w, "%s", heldNote(b, p))
 	command.Sentence(w, "For all figures, months, settings and positions, add --full or --html FILE.")
 	curve := p.Curve
@@ -68,7 +68,7 @@ func strategiesOf(b *load.Backtest) string {
 }
 
 // fundsOf names the budgets of a backtest, and its wallet if it has one.
-func fundsOf(b *load.Backtest) string {
+func fundsOf(b *load.Backtest, p *backtest.Portfolio) string {
 	var budgets []string
 	for i := range b.Parts {
 		budgets = append(budgets, b.Parts[i].Settings.Budget.String())
@@ -78,6 +78,8 @@ func fundsOf(b *load.Backtest) string {
 	switch {
 	case b.Basket != nil:
 		funds += " in " + human.Count(b.Basket.Hold, "slot")
+	case b.Weights == nil && b.Parts[0].Own != nil: // that of a manual holding is the cost of its coins
+		funds = fmt.Sprintf("a budget of %s %s", p.Wallet, asset)
 	case b.Weights != nil, len(budgets) == 1:
 	case slices.Min(budgets) == slices.Max(budgets):
 		funds += " each"
@@ -100,6 +102,8 @@ func heldNote(b *load.Backtest, p *backtest.Portfolio) string {
 	switch {
 	case p.Followed != nil:
 		return fmt.Sprintf("Buy and hold invests all money put in, %s, at the start, in the portfolio's proportions.", amount)
+	case b.Parts[0].Own != nil:
+		return "Buy and hold keeps the own coins, and invests any rest of the budget at the start."
 	case !b.Wallet.IsZero():
 		return fmt.Sprintf("Buy and hold invests the whole wallet of %s %s. All returns and drawdowns refer to the wallet.", amount, when)
 	case b.Basket == nil && len(b.Parts) > 1:

@@ -53,58 +53,64 @@ func readSignals(ctx context.Context, path string, opts dump.Options, quote stri
 // parseSignals parses JSON messages, in lines or an array, or a table with a row of weights for each signal. Times without a zone
 // are read as those of candles, so that no signal trades before it was known.
 func parseSignals(ctx context.Context, content []byte, opts dump.Options, names api.Names) (all []api.Signal, err error) {
+	add := func(message []byte) error {
+		s, err := parseSignal(message, cmp.Or(opts.Zone, time.UTC))
+		all = append(all, s)
+		return err
+	}
 	text, notText := human.DecodeText(content)
 	switch {
 	case bytes.HasPrefix(bytes.TrimSpace(text), []byte("{")):
-		all, err = parseSignalLines(text, cmp.Or(opts.Zone, time.UTC))
+		err = eachLine(text, add)
 	case messageArray.Match(text):
-		all, err = parseSignalArray(text, cmp.Or(opts.Zone, time.UTC))
+		err = eachElement(text, add)
 	case notText != nil, len(bytes.TrimSpace(text)) > 0: // a table can also be packed, or Parquet
 		all, err = parseSignalTable(ctx, content, opts, names)
 	}
 	if err == nil && len(all) == 0 {
 		err = errors.New("the file has no signals: want a JSON message in each line, or CSV with the header time,BTC,ETH")
 	}
-	return all, err
+	if err != nil {
+		return nil, err
+	}
+	return all, nil
 }
 
-func parseSignalLines(text []byte, zone *time.Location) (all []api.Signal, err error) {
+// eachLine calls read for each line that is not blank, and adds its number to an error.
+func eachLine(text []byte, read func(message []byte) error) error {
 	n := 0
 	for line := range bytes.Lines(text) {
 		if n++; len(bytes.TrimSpace(line)) == 0 {
 			continue
 		}
-		s, err := parseSignal(line, zone)
-		if err != nil {
-			return nil, fmt.Errorf("line %d: %w", n, err)
+		if err := read(line); err != nil {
+			return fmt.Errorf("line %d: %w", n, err)
 		}
-		all = append(all, s)
 	}
-	return all, nil
+	return nil
 }
 
 // messageArray matches a JSON array that begins with a message. Other arrays are tables, such as [{"time": …, "BTC": 1}].
 var messageArray = regexp.MustCompile(`(?im)^\s*\[\s*\{[^}]*"(weights?|symbol|ticker|(tv_)?instrument|strategy_info)"\s*:`)
 
-func parseSignalArray(text []byte, zone *time.Location) (all []api.Signal, err error) {
+// eachElement is eachLine for a JSON array.
+func eachElement(text []byte, read func(message []byte) error) error {
 	var messages []json.RawMessage
 	if err := json.Unmarshal(text, &messages); err != nil {
-		return nil, fmt.Errorf("invalid JSON array: %w", cmp.Or(human.CheckText(string(text)), err))
+		return fmt.Errorf("invalid JSON array: %w", cmp.Or(human.CheckText(string(text)), err))
 	}
 	for i, message := range messages {
-		s, err := parseSignal(message, zone)
-		if err != nil {
-			return nil, fmt.Errorf("signal %d: %w", i+1, err)
+		if err := read(message); err != nil {
+			return fmt.Errorf("signal %d: %w", i+1, err)
 		}
-		all = append(all, s)
 	}
-	return all, nil
+	return nil
 }
 
 func parseSignal(message []byte, zone *time.Location) (api.Signal, error) {
 	s, err := api.ReadSignalIn(message, zone)
 	if err == nil && s.Time.IsZero() {
-		err = errors.New(`a past signal needs a "time"`)
+		err = api.ErrNoTime
 	}
 	return s, err
 }

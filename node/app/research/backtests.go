@@ -16,6 +16,7 @@ import (
 	"hedgehog/node/app/service"
 	"hedgehog/node/history/backtests"
 	"hedgehog/node/history/backtests/load"
+	"hedgehog/strategy"
 	"hedgehog/strategy/basket"
 )
 
@@ -161,8 +162,12 @@ func loadRequest(request api.BacktestRequest) load.Request {
 	if len(symbols) == 0 {
 		symbols = []string{request.Symbol}
 	}
+	var own map[string]strategy.Coins
+	if request.Own != nil {
+		own = map[string]strategy.Coins{request.Symbol: *request.Own}
+	}
 	return load.Request{
-		Symbols: symbols, Hold: cmp.Or(request.Hold, len(request.Symbols)), Strategies: []load.Strategy{chosen},
+		Own: own, Symbols: symbols, Hold: cmp.Or(request.Hold, len(request.Symbols)), Strategies: []load.Strategy{chosen},
 		Options: load.Options{
 			From: request.FromUS, To: request.ToUS, Candles: request.Candles, AllowHoles: request.AllowHoles, CompareLive: request.CompareLive,
 			Slippage: request.Slippage,

@@ -137,7 +137,7 @@ func (b *Backtest) add(ctx context.Context, db *storage.DB, config backtest.Conf
 	trades := source.Trades(ctx, db, progress)
 	if b.CompareLive {
 		var positions []*strategy.Position
-		if positions, trades, err = source.live(ctx, db, config, progress); err != nil {
+		if positions, trades, err = source.live(ctx, db, &config, progress); err != nil {
 			return err
 		}
 		b.Live = append(b.Live, positions)

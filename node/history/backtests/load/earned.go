@@ -61,7 +61,7 @@ func closedSince(ctx context.Context, db *replicated.DB, book string, start exch
 				return nil, err
 			}
 			if endsLater(p, start) {
-				all = append(all, closedProfit{p.End, p.Profit()})
+				all = append(all, closedProfit{p.End, p.Profit().Add(p.ExemptLoss())})
 			}
 		}
 	}

@@ -10,6 +10,7 @@ import (
 	"hedgehog/exchange/decimal"
 	"hedgehog/storage"
 	"hedgehog/strategy"
+	"hedgehog/strategy/builtin/manual"
 )
 
 // setsBudget reports whether the change has a budget.
@@ -22,6 +23,9 @@ func (s *Strategy) setsBudget() bool {
 // fitBudgets lowers default budgets to what the risk limits of the database allow, and sets OverLimit if others exceed that.
 func (s *Setup) fitBudgets(ctx context.Context, db *storage.DB, r *Request) error {
 	if db == nil || r.Settings != nil || r.CompareLive {
+		return nil
+	}
+	if first := &s.Parts[0]; first.Own != nil && first.Settings.Strategy == manual.Name { // it has no budget
 		return nil
 	}
 	all, err := db.Replicated.Limits(ctx)

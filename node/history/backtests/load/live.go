@@ -16,8 +16,8 @@ import (
 )
 
 // live returns what compare.Run needs to repeat the live trading of the config's book in the period. The config must have
-// all parameters. progress is that of Trades.
-func (s Source) live(ctx context.Context, db *storage.DB, config backtest.Config, progress func(done float64)) ([]*strategy.Position, backtest.Trades, error) {
+// all parameters, and gets the own coins with which the positions begin. progress is that of Trades.
+func (s Source) live(ctx context.Context, db *storage.DB, config *backtest.Config, progress func(done float64)) ([]*strategy.Position, backtest.Trades, error) {
 	positions, err := s.positions(ctx, db, config.Settings.Book)
 	if err != nil {
 		return nil, nil, err
@@ -26,7 +26,20 @@ func (s Source) live(ctx context.Context, db *storage.DB, config backtest.Config
 		return nil, nil, fmt.Errorf("there is "+phrase.NothingToCompare+": "+
 			"no position of the strategy %s of %s has started in this period while no other was open", config.Settings.Book, s.Symbol)
 	}
-	trades, err := s.tradesSince(ctx, db, config, positions[0].Start, progress)
+	start := positions[0].Start
+	for _, h := range Handovers(positions) {
+		if h.Time > start {
+			return nil, nil, fmt.Errorf("the strategy %s of %s got own coins at %s, and a backtest gets them only at its start: "+
+				"compare with --from or --to at that time", config.Settings.Book, s.Symbol, h.Time.Time().UTC().Format(time.RFC3339))
+		}
+		config.Own = &h.OwnCoins
+	}
+	if config.Own != nil { // they protect the position from the first trade on, so the candles come from the history
+		s.From = start
+		config.History = s.history(ctx, db)
+		return positions, s.storedTrades(ctx, db, progress), nil
+	}
+	trades, err := s.tradesSince(ctx, db, *config, start, progress)
 	return positions, trades, err
 }
 

@@ -2,6 +2,7 @@ package load
 
 import (
 	"context"
+	"errors"
 	"slices"
 
 	"hedgehog/data/backtest"
@@ -16,6 +17,9 @@ func (b *Backtest) Vary() (base backtest.Config, varied []optimize.Parameter, er
 	base = b.Tasks[0].Config.WithoutLimits() // they would hide how good the settings are
 	if err := b.checkQuotes(); err != nil {
 		return base, nil, &InvalidError{err}
+	}
+	if base.Own != nil && !base.Own.Price.IsZero() {
+		return base, nil, &InvalidError{errors.New("--own: each part of an optimization begins at another price: give only the quantity")}
 	}
 	varied, err = b.varied(base.Definition)
 	if err != nil {
