@@ -11,13 +11,9 @@ import (
 	"hedgehog/strategy"
 )
 
-// CheckOwn returns why the strategy cannot begin with Own at a first price. It returns nil without such coins.
-func (c *Config) CheckOwn(price decimal.Decimal) error {
-	if c.Own == nil {
-		return nil
-	}
-	_, err := c.adopt(c.Settings.Budget, price, 1)
-	return err
+// Adoption returns what the strategy begins with at a first price, or why it cannot begin with Own. That must not be nil.
+func (c *Config) Adoption(price decimal.Decimal) (strategy.Adoption, error) {
+	return c.adopt(c.Settings.Budget, price, exchange.Second)
 }
 
 // adopt returns what a book with a present budget begins with.

@@ -113,7 +113,7 @@ func (s *Study) checkOwn(settings strategy.Settings) error {
 	c := s.markets[0].backtest(s.config.Backtest)
 	c.Settings = settings
 	for _, p := range slices.Concat(s.in, s.out) {
-		if err := c.CheckOwn(p.periods[0].FirstPrice().Decimal()); err != nil {
+		if _, err := c.Adoption(p.periods[0].FirstPrice().Decimal()); err != nil {
 			return err
 		}
 	}

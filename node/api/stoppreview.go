@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 
 	"hedgehog/exchange/decimal"
+	"hedgehog/strategy"
 	"hedgehog/strategy/builtin/dca"
 )
 
@@ -14,6 +15,8 @@ type StopPreviewRequest struct {
 	Symbol string `json:"symbol" value:"symbol"`
 	// The fields of a Book that differ from the defaults, such as {"strategy":"dca","budget":"500","stop_loss":"5%"}.
 	Trading json.RawMessage `json:"trading" value:"book"`
+	// Coins of the user with which manual, dca or grid begins. invested includes their cost, and the loss counts from it.
+	Own *strategy.Coins `json:"own,omitempty"`
 }
 
 // StopPreview is the result of a steady fall from the present price, in which nothing is bought after the first stop. A strategy that

@@ -13,8 +13,9 @@ import (
 	"hedgehog/storage/replicated"
 )
 
-// stake is what buy and hold invests in a book's symbol: weight / whole of the budget.
-type stake struct{ budget, weight, whole decimal.Decimal }
+// stake is what buy and hold invests in a book's symbol: weight / whole of the budget, and of what the own coins in it had gained
+// earlier.
+type stake struct{ budget, earlier, weight, whole decimal.Decimal }
 
 // fellowMembers returns the books of other symbols that share a basket's budget with a book of this symbol.
 func fellowMembers(baskets []replicated.BasketState, symbol string) (others []api.Profit) {
@@ -91,9 +92,11 @@ func divideBudget(basket *replicated.Basket, books []*book) {
 		}
 	}
 	one, members, active := decimal.New(1, 0), make(map[int]int64), make(map[int]bool) // by period
+	earlier := make(map[int]decimal.Decimal)
 	for _, b := range books {
 		for _, s := range b.spans {
 			members[s.period]++
+			earlier[s.period] = earlier[s.period].Add(s.earlier)
 			active[s.period] = active[s.period] || !s.idle
 		}
 	}
@@ -101,9 +104,9 @@ func divideBudget(basket *replicated.Basket, books []*book) {
 		b.spans = slices.DeleteFunc(b.spans, func(s *span) bool { return !active[s.period] })
 		for _, s := range b.spans {
 			if len(weights) > 0 {
-				s.stake = stake{budget, weights[b.Symbol], one}
+				s.stake = stake{budget, earlier[s.period], weights[b.Symbol], one}
 			} else {
-				s.stake = stake{budget, one, decimal.NewFromInt(members[s.period])}
+				s.stake = stake{budget, earlier[s.period], one, decimal.NewFromInt(members[s.period])}
 			}
 		}
 	}

@@ -119,6 +119,8 @@ func (r *repetition) explain(e *entry, live []ledger, events *events) (cause, re
 	}
 	i := slices.IndexFunc(r.result.Results, func(one backtest.Result) bool { return one.Symbol == e.Symbol })
 	switch {
+	case e.live && e.Own != nil && !e.Renewed:
+		return "own", "it began with your own coins, which the backtest lacks"
 	case e.live && !r.isMember(e.Symbol, at):
 		return "member", "the present settings do not choose " + e.Symbol
 	case e.live && (i < 0 || r.result.Results[i].To < at):

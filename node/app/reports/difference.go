@@ -64,7 +64,9 @@ func (r *repetition) match(live, tested []*entry, minutes int) {
 		at := sort.Search(len(tested), func(i int) bool { return tested[i].Since >= l.Since })
 		for _, t := range tested[max(at-reach, 0):min(at+reach, len(tested))] {
 			distance := max(l.Since-t.Since, t.Since-l.Since)
-			if l.Short != t.Short || distance > maxDelay && !r.sameCandle(l.Since, t.Since, minutes) {
+			isSimultaneous := distance <= maxDelay || r.sameCandle(l.Since, t.Since, minutes)
+			isHandover := l.Own != nil && t.Own != nil && l.Since <= r.from+maxDelay
+			if l.Short != t.Short || !isSimultaneous && !isHandover {
 				continue
 			}
 			if l.Lot != t.Lot {
@@ -82,13 +84,13 @@ func (r *repetition) match(live, tested []*entry, minutes int) {
 }
 
 // sameCandle reports whether a backtest on candles has its fill where it would have the live one. It invents the times within a candle,
-// and a portfolio trades at the next open.
+// and trades a signal or a portfolio's task at the next open.
 func (r *repetition) sameCandle(live, tested exchange.Micros, minutes int) bool {
 	if minutes == 0 {
 		return false
 	}
 	later := exchange.CandleStart(tested, minutes) - exchange.CandleStart(live, minutes)
-	return later == 0 || r.isPortfolio() && later == exchange.Minutes(minutes)
+	return later == 0 || r.Basket != nil && r.Basket.TakesSignals() && later == exchange.Minutes(minutes)
 }
 
 // candleMinutes returns the length of the candles on which a symbol is tested, or 0.

@@ -10,6 +10,7 @@ import (
 	"hedgehog/exchange"
 	"hedgehog/exchange/decimal"
 	"hedgehog/node/api"
+	"hedgehog/node/history/backtests/load"
 	"hedgehog/strategy"
 )
 
@@ -134,14 +135,31 @@ func perPosition(closed []*strategy.Position) *api.PerPosition {
 func (p *period) addCurve(f *api.TradingFigures, ledgers []ledger) {
 	drawdown, paidIn, deposits := performance.NewDrawdown(p.capital), p.capital, p.deposits
 	f.Curve = []api.ResultsPoint{{TimeUS: p.from}}
+	var handovers []load.Handover
+	for _, l := range ledgers {
+		for _, h := range load.Handovers(l.positions) {
+			if len(l.bookings) > 0 && h.Time >= l.bookings[0].Time {
+				h.Time = max(h.Time, p.from) // a backtest begins with the trade before the period
+				handovers = append(handovers, h)
+			}
+		}
+	}
 	var profit decimal.Decimal
 	for at, cursors := p.from, p.cursors(ledgers); at < p.to; {
+		before := at
 		at = min(exchange.CandleStart(at, p.minutes)+exchange.Minutes(p.minutes), p.to)
+		_, earlier := handedOver(handovers, before, at)
 		for ; len(deposits) > 0 && deposits[0] < at; deposits = deposits[1:] {
 			drawdown.Deposit(paidIn.Add(profit), p.deposit)
 			paidIn = paidIn.Add(p.deposit)
 		}
-		for _, profit = range p.advance(cursors, at) {
+		path := p.advance(cursors, at)
+		profits := path[:]
+		if !earlier.IsZero() {
+			drawdown.Deposit(paidIn.Add(profit), earlier)
+			profits = path[atClose:] // the others lack these coins
+		}
+		for _, profit = range profits {
 			drawdown.Record(paidIn.Add(profit))
 		}
 		_, peak := drawdown.Range()

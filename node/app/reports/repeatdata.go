@@ -113,7 +113,8 @@ func (r *repetition) firstTrade(ctx context.Context, source load.Source) (first 
 
 func (r *repetition) useTrades(ctx context.Context, task *backtest.Task, source load.Source) {
 	// A limit price shows which trade has caused the order. A grid's levels all follow from that trade.
-	if p := r.first; p != nil && p.Symbol == source.Symbol && len(p.Orders) > 0 && p.Orders[0].Price.Sign() > 0 && !r.isPortfolio() {
+	startsByItself := task.Config.Own == nil && (r.Basket == nil || !r.Basket.TakesSignals())
+	if p := r.first; p != nil && p.Symbol == source.Symbol && len(p.Orders) > 0 && p.Orders[0].Price.Sign() > 0 && startsByItself {
 		c := &task.Config
 		c.Definition, c.AllowHoles = compare.Delay(c.Definition, c.Symbol, p.Start, p.Orders[0].Price), true
 		source.From = r.start - tradeGap

@@ -217,7 +217,11 @@ func (t *taxExport) check(ctx context.Context) (warnings []string, err error) {
 				abridge(slices.Sorted(maps.Keys(a.similar))), t.symbol))
 		}
 	}
-	warnings = append(warnings, t.checkPerpetuals()...)
+	owned, err := t.checkOwnCoins(ctx)
+	if err != nil {
+		return nil, err
+	}
+	warnings = slices.Concat(warnings, owned, t.checkPerpetuals())
 	t.former = slices.DeleteFunc(t.former, func(a *taxAccount) bool { return len(a.rules) == 0 })
 	for _, a := range append(slices.Clip(t.former), t.current) {
 		if err := a.readRules(ctx); err != nil {
