@@ -144,7 +144,7 @@ func TestASearchBeginsEachPartWithTheOwnCoins(t *testing.T) {
 	line := "optimize AAAUSDT --strategy manual --commission 0 --param trailing_stop=5%,50% --split 0.5 --name mine --data-dir " + t.TempDir() +
 		hourly(t, "AAAUSDT", 100, 120, 108, 80, 50, 60, 54, 40)
 	document, _ := mustRunLine(t, line+" --own 2 --json")
-	wantFields(t, document, `{"own": 2, "windows": [{"trials": [{"in": {"profit": 16}, "out": {"profit": 8}},
-		{"in": {"profit": -40}}], "base": {"in": {"profit": -40}}}]}`)
+	wantFields(t, document, `{"own": 2, "windows": [{"trials": [{"in_sample": {"profit": 16}, "out_of_sample": {"profit": 8}},
+		{"in_sample": {"profit": -40}}, {"in_sample": {"profit": -40}}]}]}`)
 	wantRefusal(t, line+" --own 3", "give it another --name")
 }
