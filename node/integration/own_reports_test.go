@@ -38,7 +38,7 @@ func TestReportsAndComparisonsRepeatTheHandoverOfOwnCoins(t *testing.T) {
 		trading string
 		budget  float64
 		prices  string // no step passes two lines, whose fills can come in any order
-	}{"dca": {ownDeal, 3000, "103 94 101 105"}, "grid": {ownGrid, 1100, "103 101 99 101 103 105"}} {
+	}{"dca": {ownDeal, 3000, "103 94 101 103"}, "grid": {ownGrid, 1100, "103 101 99 101 103"}} {
 		t.Run(name, func(t *testing.T) {
 			withOwnCoins(t, 5000, func(r *tightRun) {
 				t := r.t
@@ -46,12 +46,12 @@ func TestReportsAndComparisonsRepeatTheHandoverOfOwnCoins(t *testing.T) {
 				for _, price := range strings.Fields(c.prices) {
 					r.hold("SOL", price, 60)
 				}
-				profit, held := r.profitByFills("SOL", 2, 220, 105), -20+(c.budget-20)*0.05
+				profit, held := r.profitByFills("SOL", 2, 220, 103), -20+(c.budget-20)*0.03
 
 				row := orFail(r.first().ProfitReport(t.Context(), api.ReportQuery{}))(t).Whole.Books[0]
 				wantAbout(t, "the profit", *row.Profit, profit)
 				wantAbout(t, "buy and hold", *row.BuyAndHold, held)
-				wantAbout(t, "the price change in percent", row.PriceChange.Shift(2), 5)
+				wantAbout(t, "the price change in percent", row.PriceChange.Shift(2), 3)
 
 				results, causes := compared(t, r.first(), api.ResultsQuery{Book: name})
 				wantAbout(t, "the live profit", results.Live.Profit, profit)
@@ -100,7 +100,7 @@ func TestTheEarlierLossOfOwnCoinsIsNoDrawdown(t *testing.T) {
 func TestAComparisonSaysThatItLacksALaterHandover(t *testing.T) {
 	withOwnCoins(t, 5000, func(r *tightRun) {
 		t := r.t
-		r.trade("SOL", "dca", `"budget":"1000"`)
+		r.trade("SOL", "dca", `"budget":"3000"`)
 		r.hold("SOL", "100", 30)
 		r.send("PATCH /symbols/SOLUSDT", `{"book":"dca","trading":{"status":"shutdown"}}`)
 		r.hold("SOL", "103", 120)

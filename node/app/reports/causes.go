@@ -33,9 +33,9 @@ func (c *settingChange) affects(symbol string) bool {
 
 func (c *settingChange) setting() string { return strings.TrimPrefix(c.Name, "params.") }
 
-// altersBacktest reports whether the backtest has the new value from its start. It ignores stops, and replays a portfolio's weights.
+// altersBacktest reports whether the backtest has the new value from its start. It ignores stops, and replays weights and own coins.
 func (c *settingChange) altersBacktest() bool {
-	return !slices.Contains([]string{"status", "reason", "stopped_now", "selling", "exits_off"}, c.Name) &&
+	return !slices.Contains([]string{"status", "reason", "stopped_now", "selling", "exits_off", "own"}, c.Name) &&
 		!strings.HasPrefix(c.Name, "weights.")
 }
 
