@@ -30,7 +30,7 @@ export const steps = [
       await inspect(page, "real-own-hold");
       await agree(page, "Start with play money");
       const own = async () => (await answer("/positions")).filter((p) => p.own);
-      await until("the stop to rest at the exchange", async () => (await own())[0].protection.state === "exchange");
+      await until("the stop to rest at the exchange", async () => (await own())[0].orders.some((o) => o.state === "open" && o.stop_price));
       const [p, ...others] = await own();
       check(others.length === 0 && Number(p.held) === 0.5, `it holds ${p.held}, beside ${others.length} others`);
       check(Math.abs(p.stop_price / p.high - 0.95) < 0.005, `its stop is ${p.stop_price}, below a high of ${p.high}`);
