@@ -46,7 +46,7 @@ const fields = new Map([
   ["quote", "quote asset"],
   ["every", "schedule"],
   ["add", "deposit"],
-  ["own", "your"],
+  ["own", "“Use these coins”"],
   ["max_delay", "the maximum delay of"],
   ["min_profit", "the minimum profit"],
 ]);
@@ -70,6 +70,9 @@ function prose(text: string): string {
     .replace(/\bto_us (\d+)/g, (_, us) => `the end, ${moment(Number(us))}`)
     .replace(/\bfrom_us (\d+)/g, (_, us) => `the start, ${moment(Number(us))}`)
     .replace(/ \(--set [^)]*\)/g, "")
+    .replace(/--own (?=[\d"])/g, "your ")
+    .replace("--own: the coins", "your coins")
+    .replace(/--hold (\d+) allows/, "its maximum of $1 allows")
     .replace(/--[a-z-]+|\b[a-z]+(_[a-z]+)+\b/g, (name) => fields.get(name.replace("--", "").replace(/-/g, "_")) ?? name)
     .replace(/\b([A-Z\d][A-Z\d.-]{3,})\/([a-z][\w-]*)\/(\d+)/g, "$2 #$3 on $1")
     .replace(/^([A-Z\d][A-Z\d.-]{3,})(?:\/|, (?=\S+:))([a-z][\w-]*)/, "$2 on $1")

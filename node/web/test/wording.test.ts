@@ -43,3 +43,13 @@ test("a phrase matches literally, except for its placeholders", () => {
   expect(pattern.exec("buy orders (12).")?.slice(1)).toEqual(["buy", "12"]);
   expect(pattern.test("buy orders (12)!")).toBe(false);
 });
+
+test.each([
+  ["invalid settings: --own 0.5 ETH: that is too little", "your 0.5 ETH: that is too little"],
+  ["--own: the coins cost 9 USDT: want --budget 9 or more", "your coins cost 9 USDT: choose budget 9 or more"],
+  ["its backup lacks a start with --own.", "its backup lacks a start with “Use these coins”."],
+  ["the basket has all the deals that --hold 2 allows", "the basket has all the deals that its maximum of 2 allows"],
+  ["it is older than --max-delay 5m", "it is older than the maximum delay of 5m"],
+])("own coins and signals have no flags in %j", (text, want) => {
+  expect(reword(text)).toBe(want);
+});

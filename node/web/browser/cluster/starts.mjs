@@ -30,7 +30,9 @@ export const steps = [
       await inspect(page, "real-own-hold");
       await agree(page, "Start with play money");
       const own = async () => (await answer("/positions")).filter((p) => p.own);
-      await until("the stop to rest at the exchange", async () => (await own())[0].orders.some((o) => o.state === "open" && o.stop_price));
+      await until("the stop to rest at the exchange", async () =>
+        (await own())[0].orders.some((o) => o.state === "open" && o.stop_price),
+      );
       const [p, ...others] = await own();
       check(others.length === 0 && Number(p.held) === 0.5, `it holds ${p.held}, beside ${others.length} others`);
       check(Math.abs(p.stop_price / p.high - 0.95) < 0.005, `its stop is ${p.stop_price}, below a high of ${p.high}`);
@@ -115,6 +117,7 @@ export const steps = [
         await button(dialog, use).click();
         for (const [name, value] of Object.entries(entries)) await field(dialog, name).fill(value.toFixed(0));
         await dialog.getByText("The stop begins at").waitFor();
+        if (use === "dca") await dialog.getByRole("rowheader", { name: /^Own coins/ }).waitFor();
         await agree(page, "Start with play money");
         const taken = (await positionsOf(book)).reduce((sum, p) => sum + Number(p.own?.quantity ?? 0), 0);
         check(Math.abs(taken - 0.1) < 1e-9, `${book} has taken ${taken} ETH`);

@@ -61,7 +61,8 @@ export function GridFields(
   const budget = afterLoss(draft, p.lost).common.budget || fittingBudget(overview.value?.account.limits, quote);
   const range = present && rangeOfBook(symbol, present.book);
   const shown = range ? withPresentRange(draft, present, range) : draft;
-  const request = { symbol, trading: { ...settingsOf(shown), budget } };
+  const own = draft.common.budget ? p.change.own : undefined; // a budget that is only assumed may not cover the coins
+  const request = { symbol, trading: { ...settingsOf(shown), budget }, ...(own && { own }) };
   const { data, error, busy } = useLoaded(
     p.valid ? JSON.stringify(request) : null,
     async (signal) => ({ symbol, ...(await api.previewStop(request, signal)) }),
@@ -73,7 +74,7 @@ export function GridFields(
   const grid = !error && data?.symbol === symbol ? data.grid : undefined;
   // The budget of a new grid can still be empty.
   const sent = draft.common.budget ? p.change : { ...p.change, trading: { ...p.change.trading, budget } };
-  const { forecast, doubt, ...dryRun } = useGridForecast(symbol, sent, p.valid);
+  const { forecast, doubt, ...dryRun } = useGridForecast(symbol, sent, p.valid && own === p.change.own);
   const purchase = present ? "Bought at once" : "First purchase";
   const [buysAbove, first] = [isOn(draft.params.buy_above), grid?.buy_above];
   const amount = (n: string | number) => `${rough(Number(n).toFixed(8), quote)} ${quote}`;

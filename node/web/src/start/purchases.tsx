@@ -1,7 +1,7 @@
 // The table of dca's first purchase and safety orders.
 
 import * as api from "../api";
-import type { Position, Purchase } from "../api.gen";
+import type { Coins, Position, Purchase } from "../api.gen";
 import { type Draft, fittingBudget, numberOf, rejectionOf, settingsOf } from "../draft";
 import { change, fixed, isPerpetual, money, sentence } from "../format";
 import { assets, decimalsOf } from "../prices";
@@ -17,12 +17,12 @@ export const firstAdded = 51;
 
 /**
  * Loads the orders that a new position would have, with one of some equal shares of the budget. asks says that the draft is of dca
- * and has no errors, although its budget can be empty. rejected is set if the node refuses one of its fields.
+ * and has no errors, although its budget can be empty. rejected is set if the node refuses one of its fields. own replaces the first purchase.
  */
-export function usePlan(symbol: string, draft: Draft, asks: boolean, slots = 1) {
+export function usePlan(symbol: string, draft: Draft, asks: boolean, slots = 1, own?: Coins | null) {
   const whole = draft.common.budget || fittingBudget(overview.value?.account.limits, assets(symbol)[1]);
   const budget = slots > 1 ? (Number(numberOf(whole)) / slots).toFixed(8) : whole;
-  const request = { symbol, trading: { ...settingsOf(draft, symbol), budget } };
+  const request = { symbol, trading: { ...settingsOf(draft, symbol), budget }, ...(own && { own }) };
   const { data, error, busy } = useLoaded(
     asks ? JSON.stringify(request) : null,
     async (signal) => ({ symbol, ...(await api.previewStop(request, signal)) }),
