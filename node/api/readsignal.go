@@ -28,7 +28,8 @@ const (
 )
 
 // Signal says what a basket is to hold: POST /baskets/NAME/signals. It has either weights, or a symbol with a weight,
-// a position, a part or prices. It needs a request_id or a time. Unknown fields are ignored.
+// a position, a part or prices. A basket with on_signal takes only a symbol with a position. It needs a request_id or a time. Unknown
+// fields are ignored.
 type Signal struct {
 	// Chosen by the sender: 1 to 64 letters, digits or ._:/+-. A signal with a known id changes nothing. By default it follows
 	// from the time and the weights.

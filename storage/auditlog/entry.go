@@ -27,7 +27,7 @@ const (
 	Settings Kind = "settings" // strategies, baskets, scripts and data collection
 	Safety   Kind = "safety"   // halts, risk limits and the permission to use real money
 	Orders   Kind = "orders"   // manual orders and closed positions
-	Signals  Kind = "signals"  // signals to portfolios
+	Signals  Kind = "signals"  // signals to baskets and portfolios
 	Cluster  Kind = "cluster"  // nodes, assignments and reconciliation
 	Access   Kind = "access"   // tokens and secrets; only admins see these
 )

@@ -34,6 +34,31 @@ const (
 	ExitShort  = "exit_short"
 )
 
+// Entry returns the action that begins a deal.
+func (b Basket) Entry() string {
+	if b.Short {
+		return EnterShort
+	}
+	return EnterLong
+}
+
+// Describe returns what a signal with an action asks for, such as "BTCUSDT exit long, min profit 1 %".
+func Describe(r *portfolio.Record) string {
+	text := cmp.Or(r.Symbols()...) + " " + strings.ReplaceAll(r.Action, "_", " ")
+	if r.MinProfit != nil {
+		text += ", min profit " + human.Percent(*r.MinProfit)
+	}
+	return text
+}
+
+// Name returns the name of a signal in a message, such as "signal 3 (BTCUSDT enter long)".
+func Name(r *portfolio.Record) string {
+	if r.Action == "" {
+		return fmt.Sprint("signal ", r.Number)
+	}
+	return fmt.Sprintf("signal %d (%s)", r.Number, Describe(r))
+}
+
 var one = decimal.New(1, 0)
 
 // Receive takes a signal that is no duplicate. Its time is 0 if the sender has named none. The weight 1 is a long entry, -1 a short one,
@@ -64,11 +89,6 @@ type received struct {
 	sent    exchange.Micros // 0 if the sender has named no time
 	arrival *Arrival
 	basket  *Basket
-}
-
-// repeats reports whether the signal can be a copy of one with a time, as from one alert for each node.
-func (r *received) repeats(original exchange.Micros) bool {
-	return r.sent != 0 && original != 0 && r.sent-original <= portfolio.CopyWindow
 }
 
 // actionOf returns "" for a signal that is neither an entry nor an exit.
@@ -110,12 +130,12 @@ func check(r *portfolio.Record) string {
 // judge carries out a valid signal, and returns its first fate with the reason.
 func (s *State) judge(r *received) (portfolio.Fate, string) {
 	own, other, closing := portfolio.Long, portfolio.Short, exchange.Sell
-	entry, otherExit := EnterLong, ExitShort
+	otherExit := ExitShort
 	if r.basket.Short {
 		own, other, closing = other, own, exchange.Buy
-		entry, otherExit = EnterShort, ExitLong
+		otherExit = ExitLong
 	}
-	enters := r.Action == entry
+	enters := r.Action == r.basket.Entry()
 	resizes := r.Action == "" || enters && (r.Adds || r.Side == closing || r.From == own)
 	_, hasTraded := r.basket.Books[r.symbol]
 	isKnown := hasTraded || s.Members[r.symbol] != nil
@@ -145,7 +165,9 @@ func (s *State) enter(m *Member, r *received) (portfolio.Fate, string) {
 		return portfolio.Refused, r.arrival.EntryRefusal
 	case s.isOld(r.Record, r.Received):
 		return portfolio.Refused, fmt.Sprintf("it is older than --max-delay %s", s.MaxDelay)
-	case r.repeats(m.Entered):
+	}
+	isCopy := m.Copies.takeEntry(r)
+	if isCopy {
 		return portfolio.Unchanged, "it repeats the entry of a few seconds before"
 	}
 	m.Time = max(m.Time, r.Time)
@@ -154,7 +176,6 @@ func (s *State) enter(m *Member, r *received) (portfolio.Fate, string) {
 		return portfolio.Unchanged, reason
 	}
 	m.admit(r.Record, r.basket.Books[r.symbol].NextNumber)
-	m.Entered = r.sent
 	return portfolio.Accepted, ""
 }
 
@@ -197,34 +218,45 @@ func (s *State) takesPlace(symbol string, b *Basket) bool {
 
 func (s *State) exit(m *Member, r *received) (portfolio.Fate, string) {
 	totals := r.basket.Books[r.symbol].Totals
-	sells := totals.Positions > 0 && m.Exit == nil
-	waits := m.Entry != nil || m.Lasts
-	switch {
-	case (sells || waits) && r.repeats(m.Exited):
-		return portfolio.Unchanged, "it repeats the exit of a few seconds before"
-	case sells && slices.Contains(r.basket.Stopped, r.symbol):
+	isOpen := totals.Positions > 0
+	sells := isOpen && m.Exit == nil
+	if sells && slices.Contains(r.basket.Stopped, r.symbol) {
 		return portfolio.Refused, r.symbol + " was stopped, and keeps its deal: sell it with 'hedgehog position close'"
-	case sells && r.MinProfit != nil:
+	}
+	if sells && r.MinProfit != nil {
 		if fate, reason := m.checkProfit(r, &totals); fate != "" {
 			return fate, reason
 		}
 	}
-	m.Time = max(m.Time, r.Time)
-	m.Missed, m.Lasts = nil, false
-	s.end(&m.Entry, portfolio.Superseded, fmt.Sprint("by signal ", r.Number))
-	switch {
-	case sells:
-		m.Exit, m.Exited = r.Record, r.sent
-		return portfolio.Accepted, ""
-	case waits:
-		m.Deal, m.Exited = nil, r.sent
-		return portfolio.Done, ""
-	case m.Exit != nil:
-		return portfolio.Unchanged, "the deal is being sold"
-	default:
+	if sells || m.Entry != nil || m.Lasts {
+		if reason := m.Copies.takeExit(r); reason != "" {
+			return portfolio.Unchanged, reason
+		}
+	}
+	return s.close(m, r.Record, r.sent, isOpen)
+}
+
+// close carries out an exit. sent is 0 if its sender has named no time. isOpen says that the book has a position.
+func (s *State) close(m *Member, r *portfolio.Record, sent exchange.Micros, isOpen bool) (portfolio.Fate, string) {
+	sells := isOpen && m.Exit == nil
+	waits := m.Entry != nil || m.Lasts
+	m.Missed, m.Copies.Doubted = nil, nil
+	if !sells && !waits {
 		m.Time = max(m.Time, r.Time+1) // it may have overtaken an entry with the same time
+		if isOpen {
+			return portfolio.Unchanged, "the deal is being closed"
+		}
 		return portfolio.Unchanged, "there is no deal to close"
 	}
+	m.Time = max(m.Time, r.Time)
+	m.Copies.Exited, m.Copies.To = sent, r.To
+	m.Deal, m.Lasts = nil, false
+	s.end(&m.Entry, portfolio.Superseded, fmt.Sprint("by signal ", r.Number))
+	if !sells {
+		return portfolio.Done, ""
+	}
+	m.Exit = r
+	return portfolio.Accepted, ""
 }
 
 // checkProfit returns the fate of an exit whose deal has not reached its minimum profit, and otherwise "".

@@ -13,7 +13,8 @@ func (l *ledger) countLoss(p *position) {
 	if l.settings.MaxLosses.IsZero() || !l.pauseAfterExit || !p.hasLost() {
 		return
 	}
-	if byStrategy := p.Exit == "" && !l.followTasks; !byStrategy && !slices.Contains(strategy.AutomaticExits, p.Exit) {
+	byStrategy := p.Exit == "" && !l.followTasks || p.Exit == strategy.ExitSignal
+	if !byStrategy && !slices.Contains(strategy.AutomaticExits, p.Exit) {
 		return
 	}
 	if l.now < l.state.LossPauseUntil {

@@ -170,7 +170,7 @@ func (l *ledger) takeOut(p *position, quantity decimal.Decimal) (missing decimal
 // noteLeft stops the book after coins of a position have left it, and gives the position its exit if these were all.
 func (l *ledger) noteLeft(p *position) {
 	l.requestStop()
-	if ordered := p.Exit == strategy.ExitManual || p.Exit == strategy.ExitHalt; !ordered && !l.sellable(p.Held) {
+	if !p.Exit.Ordered() && !l.sellable(p.Held) {
 		l.setExit(p, strategy.ExitElsewhere, nil)
 	}
 }

@@ -17,6 +17,9 @@ func checkPortfolioStart(c *cli.Context, name string) error {
 	if group != "portfolio" || !c.IsSet("strategy") || c.String("strategy") == portfolio.Name {
 		return nil
 	}
+	if c.Bool("on-signal") { // that basket buys nothing without a signal
+		return nil
+	}
 	return fmt.Errorf("%w\nto let the strategy buy by itself, without signals: %s",
 		command.UsageErrorf(c, "a portfolio follows weights and signals, and has no strategy: leave out --strategy"), asBasket(c, name))
 }
@@ -35,29 +38,6 @@ func asBasket(c *cli.Context, name string) string {
 		words = append(words, "--symbols", strings.Join(symbols, ","))
 	}
 	ofPortfolios := append(WeightFlags(), maxDelayFlag())
-	for _, f := range c.Command.Flags {
-		flag := f.Names()[0]
-		if !command.IsTyped(c, f) || slices.ContainsFunc(ofPortfolios, func(own cli.Flag) bool { return own.Names()[0] == flag }) {
-			continue
-		}
-		switch f.(type) {
-		case *cli.BoolFlag:
-			words = append(words, fmt.Sprintf("--%s=%t", flag, c.Bool(flag)))
-		case *cli.StringSliceFlag:
-			for _, value := range c.StringSlice(flag) {
-				words = append(words, "--"+flag, quote(value))
-			}
-		default:
-			words = append(words, "--"+flag, quote(c.String(flag)))
-		}
-	}
-	return strings.Join(words, " ")
-}
-
-// quote returns a value as one word of a shell.
-func quote(value string) string {
-	if value == "" || strings.ContainsAny(value, " *") {
-		return "'" + value + "'"
-	}
-	return value
+	isShared := func(flag string) bool { return !command.HasFlag(ofPortfolios, flag) }
+	return strings.Join(append(words, command.TypedFlags(c, isShared)...), " ")
 }

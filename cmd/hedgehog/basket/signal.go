@@ -19,6 +19,7 @@ import (
 	"hedgehog/exchange/decimal"
 	"hedgehog/exchange/human"
 	"hedgehog/node/api"
+	"hedgehog/strategy/gate"
 	"hedgehog/strategy/portfolio"
 )
 
@@ -26,14 +27,18 @@ import (
 func SignalCommand() *cli.Command {
 	return &cli.Command{
 		Name:      "signal",
-		Usage:     "set a portfolio's weights, or list its signals",
-		ArgsUsage: "NAME [WEIGHTS]",
+		Usage:     "send a signal to a portfolio or basket, or list its signals",
+		ArgsUsage: "NAME [WEIGHTS | SYMBOL long|short|flat]",
 		Description: "Weights are shares of the portfolio's value. With a list of them, the other symbols are sold and the rest is\n" +
 			"cash. With one asset and long, flat or a share, only that is traded; long is 100% divided by the portfolio's\n" +
 			"--hold. The command ends when the cluster has stored the signal, before its orders are placed. Without\n" +
 			"weights, it lists the latest signals with their status.\n\n" +
 			"For perpetuals, weights are margin, and short or a negative weight opens a short position. A changed weight\n" +
-			"closes the position and opens another. In a spot portfolio, short is flat. Examples:\n\n" +
+			"closes the position and opens another. In a spot portfolio, short is flat.\n\n" +
+			"In a basket with --on-signal, a symbol with long begins a deal, or with short for dca-short. flat sells the deal\n" +
+			"at the market price, also at a loss unless you give --min-profit. Examples:\n\n" +
+			"  hedgehog signal deals BTC long\n" +
+			"  hedgehog signal deals BTC flat --min-profit 1%\n" +
 			"  hedgehog signal model BTC=50% SOL=30%\n" +
 			"  hedgehog signal model BTC long\n" +
 			"  hedgehog signal hedge BTC=50% ETH=-30%\n" +
@@ -42,13 +47,14 @@ func SignalCommand() *cli.Command {
 			"  hedgehog signal model",
 		Flags: command.ClientFlags(
 			&cli.StringFlag{Name: "request-id", Usage: "change nothing if a signal with `ID` was sent before, and show that", DefaultText: "a new one"},
+			&cli.StringFlag{Name: "min-profit", Usage: "sell a basket's deal only if that earns at least `PERCENT` after fees; otherwise change nothing"},
 			&cli.IntFlag{Name: "limit", Usage: "list at most `N` signals", Value: 20},
 			command.DryRunFlag(),
 			command.YesFlag(),
 		),
 		Action: func(c *cli.Context) error {
 			if c.Args().First() == "" {
-				return command.UsageErrorf(c, "want a portfolio name, such as model")
+				return command.UsageErrorf(c, "want the name of a portfolio or basket, such as model")
 			}
 			if c.NArg() == 1 {
 				return listSignals(c)
@@ -62,6 +68,9 @@ func listSignals(c *cli.Context) error {
 	if c.IsSet("request-id") {
 		return command.UsageErrorf(c, "--request-id needs a signal, such as BTC=50%%")
 	}
+	if c.IsSet("min-profit") {
+		return errMinProfit(c)
+	}
 	node, err := command.Client(c)
 	if err != nil {
 		return err
@@ -70,15 +79,19 @@ func listSignals(c *cli.Context) error {
 	if err != nil {
 		return err
 	}
+	example, title := "ASSET=PERCENT", "WEIGHTS"
+	if b, waits := waitingBasket(c, node, c.Args().First()); waits {
+		example, title = exampleEntry(&b), "SIGNAL"
+	}
 	if slices.ContainsFunc(all, func(r portfolio.Record) bool { return r.Fate == portfolio.Accepted }) {
 		defer command.WarnIfNothingIsBought(c, node)
 	}
 	return command.Print(c, all, func(w io.Writer) {
 		if len(all) == 0 {
-			fmt.Fprintf(w, "no signals; to send one: hedgehog signal %s ASSET=PERCENT\n", c.Args().First())
+			fmt.Fprintf(w, "no signals; to send one: hedgehog signal %s %s\n", c.Args().First(), example)
 			return
 		}
-		command.Row(w, "NUMBER", "RECEIVED", "FROM", "WEIGHTS", "TRADED", "STATUS")
+		command.Row(w, "NUMBER", "RECEIVED", "FROM", title, "TRADED", "STATUS")
 		for _, r := range all {
 			command.Row(w, r.Number, r.Received.Time().In(command.Zone(c)).Format(time.DateTime), r.Source, formatWeights(r), cmp.Or(formatTraded(r), "-"), formatFate(r))
 		}
@@ -89,6 +102,9 @@ func sendSignal(c *cli.Context) error {
 	s, err := parseSignal(c.Args().Tail())
 	if err != nil {
 		return command.UsageErrorf(c, "%v", err)
+	}
+	if s.MinProfit, err = requestedMinProfit(c, &s); err != nil {
+		return err
 	}
 	node, err := command.Client(c)
 	if err != nil {
@@ -161,8 +177,11 @@ func parseSignal(args []string) (s api.Signal, err error) {
 	return s, err
 }
 
-// formatWeights formats the weights, part and prices of a signal: "BTCUSDT 50 %, SOLUSDT 30 %".
+// formatWeights formats the action of a signal, or its weights, part and prices: "BTCUSDT 50 %, SOLUSDT 30 %".
 func formatWeights(r portfolio.Record) string {
+	if r.Action != "" {
+		return gate.Describe(&r)
+	}
 	var texts []string
 	for _, symbol := range slices.Sorted(maps.Keys(r.Weights)) {
 		texts = append(texts, symbol+" "+human.Percent(r.Weights[symbol]))
@@ -213,10 +232,11 @@ func formatFate(r portfolio.Record) string {
 func secretCommand() *cli.Command {
 	return &cli.Command{
 		Name:      "secret",
-		Usage:     "replace and print a portfolio's webhook secret",
+		Usage:     "replace and print the webhook secret of a portfolio or basket",
 		ArgsUsage: "NAME",
 		Description: "The secret lets programs and TradingView alerts send signals, and nothing else. It is printed once, and\n" +
-			"the old one stops working. Example:\n\n" +
+			"the old one stops working. For a basket with --on-signal, the messages to paste into TradingView follow on\n" +
+			"standard error. Example:\n\n" +
 			"  hedgehog basket secret model",
 		Flags: command.ClientFlags(),
 		Action: func(c *cli.Context) error {
@@ -232,7 +252,11 @@ func secretCommand() *cli.Command {
 			if err != nil {
 				return err
 			}
-			return command.Print(c, s, func(w io.Writer) { fmt.Fprintln(w, s.Secret) })
+			err = command.Print(c, s, func(w io.Writer) { fmt.Fprintln(w, s.Secret) })
+			if b, waits := waitingBasket(c, node, name); waits && !c.Bool("json") {
+				writeWebhook(c.App.ErrWriter, &b, s)
+			}
+			return err
 		},
 	}
 }

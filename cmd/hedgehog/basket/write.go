@@ -26,6 +26,9 @@ func writeBasket(w io.Writer, b api.Basket, params command.Params, zone *time.Lo
 		rule += ", without " + strings.Join(b.Without, ", ")
 	}
 	command.Row(w, "symbols", rule)
+	if b.OnSignal {
+		command.Row(w, "start", describeStart(&b))
+	}
 	command.Row(w, "each", command.FormatSettings(b.Book, api.Budget{Given: b.Book.Budget}, params))
 	switch {
 	case b.Choosing:
@@ -40,7 +43,10 @@ func writeBasket(w io.Writer, b api.Basket, params command.Params, zone *time.Lo
 	command.Row(w, "SYMBOL", "RANK", "VOLUME A DAY", "POSITIONS", "USED", "PROFIT", "STATE")
 	for _, m := range b.Members {
 		state := string(m.State)
+		isRegular := m.State == api.MemberReady || m.State == api.MemberOpen || m.State == api.MemberWaiting
 		switch {
+		case m.Signal != "" && isRegular:
+			state = signalStates[m.Signal]
 		case m.State == api.MemberWaiting:
 			state = "waiting for a position to close"
 		case m.Reason != "":

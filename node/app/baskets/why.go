@@ -35,6 +35,8 @@ func Why(b *replicated.BasketState) *api.BasketWhy {
 		add("symbols to trade: 'hedgehog basket start %s' with --symbols", d.Name)
 	case d.Choosing || len(b.Members) == 0:
 		add("the selection of its members")
+	case b.Gate != nil:
+		w.Waiting = awaitedSignals(b, &d)
 	case d.Full:
 		add("a position to close: %d of %d positions and %s of %s %s are in use", d.Open, d.Hold,
 			human.Money(d.Used), human.Money(budget.Spendable()), d.Quote)
@@ -47,8 +49,12 @@ func Why(b *replicated.BasketState) *api.BasketWhy {
 	return w
 }
 
-// MemberWaiting completes "waits for" for each symbol of a running portfolio. It returns nil for other baskets.
+// MemberWaiting completes "waits for" for each symbol of a running portfolio, or of a basket that waits for signals. It returns nil for
+// other baskets.
 func MemberWaiting(b *replicated.BasketState) map[string]string {
+	if b.Gate != nil {
+		return awaitedByMembers(b)
+	}
 	if b.Follow == nil || !b.On() {
 		return nil
 	}

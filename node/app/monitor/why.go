@@ -254,10 +254,11 @@ func (y *Why) addPositions(ctx context.Context, b *api.BookWhy, open []*strategy
 	return err
 }
 
-// BlockedMembers returns why members of a portfolio cannot carry out their signals, by symbol. It asks other nodes only while a
+// BlockedMembers returns why members of a basket cannot carry out their signals, by symbol. It asks other nodes only while a
 // signal is open, and omits the blockers that every start and handover has for a moment.
 func (y *Why) BlockedMembers(ctx context.Context, b *replicated.Basket) map[string]string {
-	if b.Follow == nil || len(b.Follow.Open) == 0 {
+	open := b.OpenSignals()
+	if len(open) == 0 {
 		return nil
 	}
 	var books []api.BookWhy
@@ -266,14 +267,14 @@ func (y *Why) BlockedMembers(ctx context.Context, b *replicated.Basket) map[stri
 		books, err = y.explain(ctx, api.WhyQuery{Name: b.Name()}, selected)
 	}
 	if err != nil {
-		y.log.Debug("portfolio not explained", "basket", b.Name(), "error", err)
+		y.log.Debug("basket not explained", "basket", b.Name(), "error", err)
 	}
 	blocked := make(map[string]string)
 	for _, book := range books {
 		i := slices.IndexFunc(book.Blockers, func(b strategy.Blocker) bool {
 			return b.Kind != strategy.BlockedNode && b.Kind != strategy.BlockedPrice
 		})
-		if m := b.Follow.Members[book.Symbol]; i >= 0 && m != nil && m.Signal != 0 && book.State != api.WhyStopped {
+		if i >= 0 && open[book.Symbol] != 0 && book.State != api.WhyStopped {
 			blocked[book.Symbol] = strings.TrimSuffix(book.Blockers[i].Text, ".")
 		}
 	}

@@ -189,7 +189,8 @@ func (sg *Signals) commit(ctx context.Context, c replicated.Command) (replicated
 func (sg *Signals) withSignals(ctx context.Context, name string) (replicated.Basket, error) {
 	b, exists, err := sg.db.Basket(ctx, name)
 	if err == nil && !exists {
-		err = &service.Error{Kind: service.ErrNotFound, Text: fmt.Sprintf("there is no portfolio %.50q: start one with 'hedgehog basket start' and --symbols or --weights", name)}
+		err = &service.Error{Kind: service.ErrNotFound, Text: fmt.Sprintf(
+			"there is no portfolio or basket %.50q: start one with 'hedgehog basket start' and --symbols, --weights or --on-signal", name)}
 	}
 	if exists && !b.TakesSignals() {
 		err = &service.Error{Kind: service.ErrNotFound, Text: fmt.Sprintf(
@@ -206,9 +207,10 @@ func (sg *Signals) List(ctx context.Context, name string, q api.SignalsQuery) ([
 	}
 	all, err := sg.db.Signals(ctx, name, q.Limit)
 	blocked := sg.why.BlockedMembers(ctx, &b)
+	open := b.OpenSignals()
 	for _, symbol := range slices.Sorted(maps.Keys(blocked)) {
 		for i := range all {
-			if r := &all[i]; r.Number == b.Follow.Members[symbol].Signal && r.Fate == portfolio.Accepted {
+			if r := &all[i]; r.Number == open[symbol] && r.Fate == portfolio.Accepted {
 				r.Reason = strings.TrimPrefix(fmt.Sprintf("%s; %s is blocked: %s", r.Reason, symbol, blocked[symbol]), "; ")
 			}
 		}
