@@ -36,7 +36,8 @@ const chartSymbols = 20
 
 var chartNodes = []string{"n1", "n2", "n3"}
 
-func startChartCluster(t *testing.T, suffix string) *chartCluster {
+// startChartCluster starts a basket for each symbol, with the other fields of change.
+func startChartCluster(t *testing.T, suffix string, change api.BasketChange) *chartCluster {
 	c := &chartCluster{held: make(map[string]decimal.Decimal)}
 	for i := range chartSymbols {
 		c.symbols = append(c.symbols, fmt.Sprintf("S%cUSDT%s", 'A'+i, suffix))
@@ -62,7 +63,7 @@ func startChartCluster(t *testing.T, suffix string) *chartCluster {
 	})
 	c.testCluster = startClusterWith(t, m, func(c *node.Config) { c.Profile = "wan" }, chartNodes...)
 	for _, symbol := range c.symbols {
-		change := api.BasketChange{Symbols: []string{symbol}, Trading: []byte(`{"budget":"100"}`)}
+		change.Symbols = []string{symbol}
 		c.must(c.any().StartBasket(t.Context(), portfolioOf(symbol), change))
 	}
 	return c
@@ -125,8 +126,8 @@ func (c *chartCluster) settle() (signals []portfolio.Record) {
 	return nil
 }
 
-// play plays a run in each symbol. All symbols move to owner after their first alert.
-func (c *chartCluster) play(runs []portfoliotest.Run, owner string) {
+// play plays a run in each symbol. All symbols move to owner after their first alert. isRight judges the direction of a symbol.
+func (c *chartCluster) play(runs []portfoliotest.Run, owner string, isRight chartOracle) {
 	ctx, symbols := c.t.Context(), c.symbols[:len(runs)]
 	for i, run := range runs {
 		c.send(symbols[i], time.Now(), portfoliotest.Order{From: (run.Before+2)%3 - 1, To: run.Before})
@@ -161,13 +162,40 @@ func (c *chartCluster) play(runs []portfoliotest.Run, owner string) {
 		}
 	}
 	for i, run := range runs {
-		if got := c.direction(symbols[i]); got != run.Want && (exchange.IsPerpetual(symbols[i]) || got != max(run.Want, 0)) {
+		if got := c.direction(symbols[i]); !isRight(run, symbols[i], got) {
 			c.t.Errorf("%s has the direction %d after %+v", symbols[i], got, run)
 		}
 	}
 }
 
+type chartOracle func(run portfoliotest.Run, symbol string, direction int) bool
+
 func TestLinksReachDifferentNodesWhileTheOwnerChanges(t *testing.T) {
+	playRuns(t, api.BasketChange{Trading: []byte(`{"budget":"100"}`)}, func(run portfoliotest.Run, symbol string, got int) bool {
+		return got == run.Want || !exchange.IsPerpetual(symbol) && got == max(run.Want, 0)
+	})
+}
+
+func TestLinksReachDifferentNodesOfBasketsThatWaitForSignals(t *testing.T) {
+	change := api.BasketChange{OnSignal: new(true), Trading: []byte(`{"strategy":"dca","budget":"100","params":{"safety_orders":"0"}}`)}
+	playRuns(t, change, func(run portfoliotest.Run, _ string, got int) bool {
+		// The manual's rules, for signals with one time: an exit that finds no deal outdates the entry, and an entry during a deal is lost.
+		hasDeal, outdated := run.Before == 1 && !run.Stopped, false
+		for _, o := range run.Arrivals {
+			switch isShortExit := o.From == -1 && o.To == 0; {
+			case o.From == o.To, isShortExit:
+			case o.To == 1:
+				hasDeal = hasDeal || !outdated
+			default:
+				hasDeal, outdated = false, outdated || !hasDeal
+			}
+		}
+		return (got == 1) == hasDeal && got >= 0 && got <= max(run.Want, 0)
+	})
+}
+
+// playRuns plays the runs of a chart with baskets that a change starts.
+func playRuns(t *testing.T, change api.BasketChange, isRight chartOracle) {
 	var runs []portfoliotest.Run
 	for i, run := range slices.Concat(portfoliotest.Runs(1), portfoliotest.Runs(2), portfoliotest.Runs(3)) {
 		isKnown := slices.ContainsFunc(runs, func(other portfoliotest.Run) bool { return reflect.DeepEqual(run, other) })
@@ -180,9 +208,9 @@ func TestLinksReachDifferentNodesWhileTheOwnerChanges(t *testing.T) {
 		for some := range slices.Chunk(runs, 6*chartSymbols) { // more round trips would trigger the brake
 			t.Run(market, func(t *testing.T) {
 				inVirtualTime(t, func(t *testing.T) {
-					c := startChartCluster(t, suffix)
+					c := startChartCluster(t, suffix, change)
 					for i, round := range slices.Collect(slices.Chunk(some, chartSymbols)) {
-						c.play(round, chartNodes[i%3])
+						c.play(round, chartNodes[i%3], isRight)
 					}
 				})
 			})

@@ -230,6 +230,13 @@
 // In two of five seeds, the charts begin long. Nothing tells a new portfolio that, so links arrive complete and in order until a second
 // has changed the chart's direction.
 //
+// Every third seed has a second run, in which the charts begin and end the deals of a basket with --on-signal. Their alerts swap, repeat,
+// come seconds late, or come again with the next second's time. The rules are in chart_deals_test.go:
+//
+//   - one-deal-per-entry: the journal has no more deals than the chart has entries.
+//   - exit-sells: the account is flat unless the chart has the direction of the deals.
+//   - entry-buys: a round's only entry begins a deal, if it is the last change of direction and the only one of its second.
+//
 // # Perpetuals
 //
 // With -protocol paper-okx, the nodes trade on the simulated exchange's market data. There is no journal, so the oracles check

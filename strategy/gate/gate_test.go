@@ -273,6 +273,7 @@ func TestRules(t *testing.T) {
 			p.at(1)
 			p.enter("A")
 		}, "superseded refused", wait},
+		{"a long entry opens no short", "dca", func(p *play) { p.enter("A"); p.basket.Short = true; p.at(1) }, "superseded", wait},
 		{"a finishing symbol takes an exit", "dca", func(p *play) { p.deal("A"); p.basket.Members = nil; p.exit("A") }, "done accepted", exit},
 		{"a symbol that was stopped at once refuses an exit", "dca", func(p *play) {
 			p.deal("A")
@@ -356,6 +357,7 @@ func TestRules(t *testing.T) {
 			p.wantOpening("A", true)
 		}, "done", entry},
 		{"an exit ends a grid without orders", "grid", func(p *play) { p.deal("A"); p.sell("A"); p.exit("A") }, "done done", wait},
+		{"so does another strategy", "grid", func(p *play) { p.deal("A"); p.sell("A"); p.basket.Lasting = false; p.at(1) }, "done", wait},
 		{"so does a stop-loss", "grid", func(p *play) { p.deal("A"); p.step("A", selling(p.now, strategy.ExitStopLoss)) }, "done", wait},
 	} {
 		t.Run(tt.name, func(t *testing.T) {

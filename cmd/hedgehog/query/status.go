@@ -278,7 +278,7 @@ func states(s *api.SymbolStatus, open []*api.Position, quorum bool, zone *time.L
 		case !quorum:
 			state = "without quorum"
 		case b.Status == strategy.On:
-			state = command.FormatHolding(holding(open, s.Symbol, b.Book), s.PausedUntilUS[b.Book], zone)
+			state = command.FormatActivity([]strategy.Settings{b}, holding(open, s.Symbol, b.Book), s.PausedUntilUS[b.Book], zone)
 			if slices.ContainsFunc(open, func(p *api.Position) bool { return p.Symbol == s.Symbol && p.Book == b.Book && p.Reduced() }) {
 				state += " (a reduced position buys no more)"
 			}
