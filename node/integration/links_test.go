@@ -177,7 +177,8 @@ func TestLinksReachDifferentNodesWhileTheOwnerChanges(t *testing.T) {
 }
 
 func TestLinksReachDifferentNodesOfBasketsThatWaitForSignals(t *testing.T) {
-	change := api.BasketChange{OnSignal: new(true), Trading: []byte(`{"strategy":"dca","budget":"100","params":{"safety_orders":"0"}}`)}
+	const buys100 = `{"strategy":"dca","budget":"200","params":{"safety_orders":"1"}}`
+	change := api.BasketChange{OnSignal: new(true), Trading: []byte(buys100)}
 	playRuns(t, change, func(run portfoliotest.Run, _ string, got int) bool {
 		// The manual's rules, for signals with one time: an exit that finds no deal outdates the entry, and an entry during a deal is lost.
 		hasDeal, outdated := run.Before == 1 && !run.Stopped, false

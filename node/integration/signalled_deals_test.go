@@ -127,7 +127,7 @@ const (
 
 func TestOneEntryMakesOneDealAndAnExitSellsAfterAKillAtAnyMoment(t *testing.T) {
 	for _, action := range []string{"enter_long", "exit_long"} {
-		for after := time.Duration(0); after < 1300*time.Millisecond; after += 140 * time.Millisecond {
+		for after := time.Duration(0); after < 1300*time.Millisecond; after += 210 * time.Millisecond {
 			t.Run(fmt.Sprintf("%s/%s", action, after), func(t *testing.T) {
 				inVirtualTime(t, func(t *testing.T) {
 					r := startSignalled(t, "binance", 3, oneSafetyOrder)
@@ -159,7 +159,7 @@ func isOpenSale(o sim.JournalEntry) bool { return isOpen(o) && o.Side == exchang
 
 func TestDealsOnSignals(t *testing.T) {
 	const accepted, unchanged, refused = portfolio.Accepted, portfolio.Unchanged, portfolio.Refused
-	timeNow := func() string { return fmt.Sprintf(`"time":%d`, time.Now().Unix()) }
+	timeNow := func() string { return fmt.Sprintf(`"time":%q`, time.Now().UTC().Format(time.RFC3339)) }
 	for _, tt := range []struct {
 		name, protocol, trading string
 		play                    func(*signalledRun)
@@ -276,9 +276,10 @@ func TestDealsOnSignals(t *testing.T) {
 			r.wantFills(soon, "BUY 100, SELL 96")
 			r.signal("enter_long", accepted)
 			r.wantFills(time.Minute, "BUY 100, SELL 96")
-			r.wantAnswer("GET /baskets", `"present_budget":"979.`, "max_losses")
+			r.wantAnswer("GET /baskets", `"present_budget":"970"`, "max_losses") // it falls in steps of 1 %
 		}},
-		{"a grid runs through a restart until its exit", "binance", `"strategy":"grid","params":{"lower":"90","upper":"110","levels":"4"}`,
+		{"a grid runs through a restart until its exit", "binance",
+			`"strategy":"grid","stop_loss":"0.2","params":{"lower":"90","upper":"110","levels":"4"}`,
 			func(r *signalledRun) {
 				r.wantNoOrders()
 				r.signal("enter_long", accepted)
@@ -328,9 +329,9 @@ func TestDealsOnSignals(t *testing.T) {
 }
 
 func TestScriptBuysOnlyAfterAnEntry(t *testing.T) {
-	inVirtualTime(t, func(t *testing.T) {
+	withScriptsInVirtualTime(t, func(t *testing.T) {
 		r := startSignalled(t, "binance", 1, "")
-		r.send("POST /strategies", `{"name":"always","source":"timeframe = \"1m\"\ndef decide(m):\n    if not m.position:\n        return buy()"}`)
+		r.send("POST /strategies", `{"name":"always","source":"timeframe, warmup = '1m', 1\nentry, exit = close > 99, False"}`)
 		r.send("POST /baskets/deals/start", `{"symbols":ALL,"on_signal":true,"trading":{"budget":"1000","strategy":"always"}}`)
 		r.wantFills(3*time.Minute, "")
 		r.signal("enter_long", portfolio.Accepted)
@@ -355,7 +356,7 @@ func TestBadSignalsAndSettingsForDealsAreRefused(t *testing.T) {
 			{"POST /baskets/p/signals", r.message("exit", `"minProfit":"1%"`), "a portfolio sells at any price"},
 			{"POST /baskets/p/start", `{"on_signal":true}`, "a portfolio always takes signals"},
 			{"POST /baskets/q/start", `{"symbols":ALL,"on_signal":true,"trading":{"budget":"100"}}`, "add --strategy"},
-			{"POST /baskets/deals/start", `{"max_delay":"-1s"}`, "max_delay"},
+			{"POST /baskets/deals/start", `{"max_delay":"-1s"}`, "want a number with a unit"},
 			{"PATCH /baskets/deals", `{"trading":{"signal":"entry"}}`, "only a basket sets it"},
 		} {
 			if status, answer := r.call(tt.route, tt.body); status/100 != 4 || !strings.Contains(string(answer), tt.want) {

@@ -225,7 +225,7 @@ func TestRules(t *testing.T) {
 			p.enter("A")
 			p.at(300)
 			p.want("accepted", entry)
-			p.now = p.state.Due()
+			p.now = p.state.Due("A")
 			p.wantOpening("A", false)
 		}, "expired", wait},
 		{"an old entry is refused, but no old exit", "dca", func(p *play) {
