@@ -51,7 +51,9 @@ func TestDealsOnSignalsHaveTheirOwnWords(t *testing.T) {
 	}
 	commands := commandsIn(page, "basket", "signal")
 	run(commands[0]...)
-	awaitOutput(t, "why deals", "last decision")
+	awaitOutput(t, "why BTCUSDT", "deals in BTCUSDT is waiting")
+	awaitOutput(t, "why SOLUSDT", "deals in SOLUSDT is waiting")
+	awaitOutput(t, "why ETHUSDT", "deals in ETHUSDT is waiting")
 	awaitOutput(t, "top --once", "awaits signal")
 	awaitOutput(t, "basket deals", "waiting for a signal")
 	run("why", "deals")
@@ -61,9 +63,9 @@ func TestDealsOnSignalsHaveTheirOwnWords(t *testing.T) {
 	for _, args := range commands[2:] {
 		secret = run(args...) // of the last one
 	}
-	awaitOutput(t, "positions --closed", "signal")
+	awaitOutput(t, "positions --all", "signal")
 	awaitOutput(t, "signal deals", "BTCUSDT -")
-	for _, command := range []string{"signal deals", "basket", "why BTCUSDT", "positions --closed", "status", "top --once", "log"} {
+	for _, command := range []string{"signal deals", "basket", "why BTCUSDT", "positions --all", "status", "top --once", "log"} {
 		run(strings.Fields(command)...)
 	}
 

@@ -6,6 +6,8 @@ import (
 
 	"hedgehog/node/api"
 	"hedgehog/storage/replicated"
+	"hedgehog/strategy"
+	"hedgehog/strategy/builtin/dca"
 	"hedgehog/strategy/gate"
 )
 
@@ -65,4 +67,15 @@ func awaitedByMembers(b *replicated.BasketState) map[string]string {
 		}
 	}
 	return waiting
+}
+
+// NoteSignal removes the decision of a symbol that needs nothing but a signal. It would say that a deal begins at any time.
+func NoteSignal(all []replicated.BasketState, w *api.BookWhy) {
+	for i := range all {
+		book := all[i].Books[w.Symbol]
+		waits := book.Book == w.Book && book.Signal == strategy.SignalWait && all[i].Totals[w.Symbol].Positions == 0
+		if waits && dca.StartsAtOnce(&book) {
+			w.Decision = nil
+		}
+	}
 }

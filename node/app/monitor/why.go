@@ -68,6 +68,7 @@ func (y *Why) Get(ctx context.Context, q api.WhyQuery) (api.Why, error) {
 			b.Blockers = append(b.Blockers, baskets.Dropped(stored, b)...)
 		}
 		baskets.NoteTurn(stored, b)
+		baskets.NoteSignal(stored, b)
 		if i == 0 || b.Symbol != w.Books[i-1].Symbol {
 			if open, err = y.db.OpenPositions(ctx, b.Symbol); err != nil {
 				return api.Why{}, err
