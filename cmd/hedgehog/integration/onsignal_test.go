@@ -50,10 +50,10 @@ func TestDealsOnSignalsHaveTheirOwnWords(t *testing.T) {
 		return r
 	}
 	commands := commandsIn(page, "basket", "signal")
-	run(commands[0]...)
-	awaitOutput(t, "why BTCUSDT", "deals in BTCUSDT is waiting")
-	awaitOutput(t, "why SOLUSDT", "deals in SOLUSDT is waiting")
-	awaitOutput(t, "why ETHUSDT", "deals in ETHUSDT is waiting")
+	run(append(commands[0], "--set", "profit_target=15%")...) // the simulated price must not end the deal
+	for _, symbol := range []string{"BTCUSDT", "ETHUSDT", "SOLUSDT"} {
+		awaitOutput(t, "why "+symbol, "deals is waiting\n  waits for an entry signal")
+	}
 	awaitOutput(t, "top --once", "awaits signal")
 	awaitOutput(t, "basket deals", "waiting for a signal")
 	run("why", "deals")
