@@ -35,8 +35,10 @@ var errFormerSecret = errors.New("it has the former secret: put the new one into
 var (
 	errNoSignalPath = &requestError{status: http.StatusNotFound, reason: "this port serves only POST /signals/NAME/SECRET, or POST /signals/NAME with the secret as a bearer token"}
 	errNoSignalPort = &requestError{status: http.StatusNotFound, reason: "this is the API port: send webhook signals to the --signal-http port"}
-	errWrongSecret  = &requestError{status: http.StatusUnauthorized, reason: "there is no basket or portfolio with this name and secret: 'hedgehog basket secret NAME' makes a new secret"}
-	errSignalRate   = &requestError{status: http.StatusTooManyRequests, reason: fmt.Sprintf("too many signals for this basket or portfolio: want at most %d a minute", signalsPerMinute)}
+	errWrongSecret  = &requestError{status: http.StatusUnauthorized,
+		reason: "there is no basket or portfolio with this name and secret: 'hedgehog basket secret NAME' makes a new secret"}
+	errSignalRate = &requestError{status: http.StatusTooManyRequests,
+		reason: fmt.Sprintf("too many signals for this basket or portfolio: want at most %d a minute", signalsPerMinute)}
 )
 
 // RunSignals serves nothing but signals with the secret of a basket on the listener, until ctx ends.

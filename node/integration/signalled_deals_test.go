@@ -267,7 +267,7 @@ func TestDealsOnSignals(t *testing.T) {
 			r.send("POST /baskets/deals/stop-now", "{}")
 			r.wantFills(soon, "BUY 100, SELL 100")
 		}},
-		{"losses on exits reduce the budget, and count for max_losses", "binance", oneSafetyOrder + `,"max_losses":"1"`, func(r *signalledRun) {
+		{"a loss counts for the budget and for max_losses", "binance", oneSafetyOrder + `,"max_losses":"1"`, func(r *signalledRun) {
 			r.signal("enter_long", accepted)
 			r.wantFills(soon, "BUY 100")
 			r.price.Store(96)

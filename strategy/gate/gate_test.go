@@ -36,7 +36,8 @@ type play struct {
 }
 
 func newPlay(t *testing.T, strategyName string) *play {
-	p := &play{t: t, state: &gate.State{MaxDelay: portfolio.DefaultMaxDelay}, basket: gate.NewBasket(strategyName, 2), now: start, price: "100"}
+	p := &play{t: t, state: &gate.State{MaxDelay: portfolio.DefaultMaxDelay}, now: start, price: "100"}
+	p.basket = gate.NewBasket(strategyName, 2)
 	p.basket.Members = []string{"A", "B", "C"}
 	p.records = make(map[int64]portfolio.Record)
 	return p
@@ -211,7 +212,8 @@ func TestRules(t *testing.T) {
 		}, "done outdated", wait},
 		{"a deal may open further positions", "script", func(p *play) { p.deal("A"); p.wantOpening("A", true) }, "done", wait},
 		{"two entries together make one deal", "dca", func(p *play) { p.enter("A"); p.enter("A"); p.buy("A") }, "done unchanged", wait},
-		{"an entry during a deal is not kept", "dca", func(p *play) { p.deal("A"); p.enter("A"); p.at(9); p.sell("A") }, "done unchanged", wait},
+		{"an entry during a deal is not kept", "dca", func(p *play) { p.deal("A"); p.enter("A"); p.at(9); p.sell("A") },
+			"done unchanged", wait},
 		{"waiting entries take places", "dca", func(p *play) {
 			p.enter("B")
 			p.deal("C")
@@ -234,7 +236,8 @@ func TestRules(t *testing.T) {
 			p.enter("B", sentAt(99))
 			p.exit("A", sentAt(1))
 		}, "done refused accepted", exit},
-		{"an exit ends a waiting entry", "dca", func(p *play) { p.enter("A"); p.exit("A"); p.wantOpening("A", false) }, "superseded done", wait},
+		{"an exit ends a waiting entry", "dca", func(p *play) { p.enter("A"); p.exit("A"); p.wantOpening("A", false) },
+			"superseded done", wait},
 		{"an entry waits for the sale before it", "dca", func(p *play) {
 			p.deal("A")
 			p.exit("A", sentAt(0))
@@ -252,7 +255,8 @@ func TestRules(t *testing.T) {
 			})
 			p.step("A", func(s *strategy.Step) { s.Totals.Positions-- })
 		}, "accepted", entry},
-		{"a late exit leaves the next deal", "dca", func(p *play) { p.at(60); p.deal("A"); p.exit("A", sentAt(59)) }, "done outdated", wait},
+		{"a late exit leaves the next deal", "dca", func(p *play) { p.at(60); p.deal("A"); p.exit("A", sentAt(59)) },
+			"done outdated", wait},
 		{"an exit outdates the entry that it has overtaken", "dca", func(p *play) { p.exit("A", sentAt(0)); p.enter("A", sentAt(0)) },
 			"unchanged outdated", wait},
 		{"a short exit leaves a long deal", "dca", func(p *play) { p.deal("A"); p.exit("A", closing("short")) }, "done unchanged", wait},
@@ -274,7 +278,8 @@ func TestRules(t *testing.T) {
 			p.enter("A")
 		}, "superseded refused", wait},
 		{"a long entry opens no short", "dca", func(p *play) { p.enter("A"); p.basket.Short = true; p.at(1) }, "superseded", wait},
-		{"a finishing symbol takes an exit", "dca", func(p *play) { p.deal("A"); p.basket.Members = nil; p.exit("A") }, "done accepted", exit},
+		{"a finishing symbol takes an exit", "dca", func(p *play) { p.deal("A"); p.basket.Members = nil; p.exit("A") },
+			"done accepted", exit},
 		{"a symbol that was stopped at once refuses an exit", "dca", func(p *play) {
 			p.deal("A")
 			p.basket.Members, p.basket.Stopped = nil, []string{"A"}
@@ -516,7 +521,8 @@ func TestNoDealOutlastsItsChartsPosition(t *testing.T) {
 		p.at(60)
 		trade()
 		if isOpen := p.basket.Books["A"].Totals.Positions > 0; isOpen && position != "long" || deals > entries {
-			t.Fatalf("seed %d: the chart is %s after %d entries, with %d deals; open: %t\n%v", seed, position, entries, deals, isOpen, alerts)
+			t.Fatalf("seed %d: the chart is %s after %d entries, with %d deals; open: %t\n%v",
+				seed, position, entries, deals, isOpen, alerts)
 		}
 	}
 }

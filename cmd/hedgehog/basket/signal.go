@@ -47,7 +47,8 @@ func SignalCommand() *cli.Command {
 			"  hedgehog signal model",
 		Flags: command.ClientFlags(
 			&cli.StringFlag{Name: "request-id", Usage: "change nothing if a signal with `ID` was sent before, and show that", DefaultText: "a new one"},
-			&cli.StringFlag{Name: "min-profit", Usage: "sell a basket's deal only if that earns at least `PERCENT` after fees; otherwise change nothing"},
+			&cli.StringFlag{Name: "min-profit",
+				Usage: "sell a basket's deal only if that earns at least `PERCENT` after fees; otherwise change nothing"},
 			&cli.IntFlag{Name: "limit", Usage: "list at most `N` signals", Value: 20},
 			command.DryRunFlag(),
 			command.YesFlag(),

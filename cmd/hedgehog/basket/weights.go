@@ -32,7 +32,8 @@ func WeightFlags() []cli.Flag {
 }
 
 func maxDelayFlag() cli.Flag {
-	return &cli.StringFlag{Name: "max-delay", Usage: "refuse a signal that begins a deal, raises a weight or sells a part, and is older than `TIME`; 0 for no limit", DefaultText: portfolio.DefaultMaxDelay.String()}
+	return &cli.StringFlag{Name: "max-delay", DefaultText: portfolio.DefaultMaxDelay.String(),
+		Usage: "refuse a signal that begins a deal, raises a weight or sells a part, and is older than `TIME`; 0 for no limit"}
 }
 
 // RequestedWeights adds what the flags of a basket with weights say to a change.
