@@ -118,6 +118,14 @@ func TestABacktestWithSignalsHasTheFillsOfTheLiveRun(t *testing.T) {
 				if d := results.Difference; len(causes) > 0 || d.Matched < counts.Deals || math.Abs(d.Total.InexactFloat64()) > 0.01 {
 					t.Errorf("the comparison has %+v and the notes %q, want no difference", d, results.Notes)
 				}
+				request := api.BacktestRequest{Symbol: "SOLUSDT", Book: "deals"}
+				if alone := orFail(r.first().Preview(t.Context(), request))(t).Result; alone.Fills == 0 {
+					t.Error("with the settings of a member, a backtest without signals has bought nothing")
+				}
+				request.CompareLive = true
+				if _, err := r.first().Preview(t.Context(), request); err == nil || !strings.Contains(err.Error(), "compare the whole basket") {
+					t.Errorf("the comparison of one member ends with %v", err)
+				}
 			})
 		})
 	}

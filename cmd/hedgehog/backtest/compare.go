@@ -78,8 +78,8 @@ func compareAtNode(c *cli.Context) (done bool, _ error) {
 	return true, command.PrintResults(c, results)
 }
 
-// comparedAtNode returns the query for the argument if that is the name of a book, or a symbol whose book belongs to a portfolio or has
-// no recorded trades. For another symbol, the query has no book. An unknown name is an error.
+// comparedAtNode returns the query for the argument if that is the name of a book, or a symbol whose book gets signals or has no recorded
+// trades. For another symbol, the query has no book. An unknown name is an error.
 func comparedAtNode(c *cli.Context, db *storage.DB, cluster *local.Cluster) (api.ResultsQuery, error) {
 	name := c.Args().First()
 	q, err := command.ResultsQuery(c, "", "")
@@ -100,7 +100,7 @@ func comparedAtNode(c *cli.Context, db *storage.DB, cluster *local.Cluster) (api
 				Options: load.Options{From: q.FromUS, To: q.ToUS}, Symbols: []string{symbol}, Strategies: []load.Strategy{{}},
 				Book: book.Book, GuessRules: true, Fetch: cluster.Fetch,
 			})
-			if portfolio.Is(&book) || err == nil && setup.Parts[0].Source.Missing != nil {
+			if portfolio.Is(&book) || book.Signal != "" || err == nil && setup.Parts[0].Source.Missing != nil {
 				q.Book, q.Symbol = book.Book, symbol
 			}
 			return q, nil

@@ -117,6 +117,9 @@ func (f *dealFile) parse(ctx context.Context, content []byte, opts dump.Options)
 
 const wantDeals = "want a JSON message in each line, or CSV with the header time,symbol,action"
 
+// asField turns the title of a column, such as "min profit", into the name of a field.
+var asField = strings.NewReplacer(" ", "_", "-", "_")
+
 func (f *dealFile) parseTable(ctx context.Context, content []byte, opts dump.Options) error {
 	rows, err := dump.ReadDated(ctx, content, "signals.csv", opts)
 	if err != nil {
@@ -128,7 +131,7 @@ func (f *dealFile) parseTable(ctx context.Context, content []byte, opts dump.Opt
 			if err := human.CheckText(name, value); err != nil {
 				return fmt.Errorf("line %d: %.40q of %.40q: %w", row.Line, value, name, err)
 			}
-			fields[strings.ToLower(name)] = value
+			fields[asField.Replace(strings.ToLower(name))] = value
 		}
 		if fields["symbol"]+fields["ticker"] == "" {
 			return fmt.Errorf("line %d has no symbol: %s", row.Line, wantDeals)

@@ -67,6 +67,25 @@ func TestAnEntryWaitsForItsScriptUntilItExpires(t *testing.T) {
 	}
 }
 
+// With an alert for each node, a copy comes a second later. Here, the second exit is none, since no second entry follows it.
+func TestAQuickExitThatIsNoCopyEndsItsDeal(t *testing.T) {
+	const signal = `{"time": "2024-01-01T%sZ", "symbol": "AAA", "action": "%s_long"}` + "\n"
+	quick := fmt.Sprintf(signal+signal+signal+signal, "01:00:00", "enter", "02:00:00", "exit", "02:00:01", "enter", "02:00:02", "exit")
+	var trades string
+	for second := range 3 * 3600 {
+		trades += fmt.Sprintf("%d,100,1000,100000,%d,true,true\n", second+1, 1000*(1704067200+second))
+	}
+	line := "backtest AAAUSDT --budget 2000" + patientDCA + " --file " + tempFile(t, "AAAUSDT-trades-2024-01-01.csv", trades)
+	const first = "01:00 BUY 10 at 100 A, 02:00 SELL 10 at 100 A, 02:00 BUY 10 at 100 A"
+	document, fills := withFills(t, line+" --signals "+tempFile(t, "alerts", quick))
+	wantFills(t, fills, first+", 02:00 SELL 10 at 100 A")
+	wantFields(t, document, `{"signalled": {"deals": 2, "exits": 2, "unused": []}}`)
+
+	document, fills = withFills(t, line+" --signals "+tempFile(t, "alerts", quick+fmt.Sprintf(signal, "02:00:03", "enter")))
+	wantFills(t, fills, first)
+	wantFields(t, document, `{"signalled": {"deals": 2, "exits": 1, "unused": [{"signals": 1}, {"signals": 1}]}}`)
+}
+
 func TestSignalsOfShortDealsAndOfAGrid(t *testing.T) {
 	_, fills := withFills(t, "backtest AAAUSDT.P --budget 2000"+strings.Replace(patientDCA, "dca", "dca-short", 1)+
 		hourly(t, "AAAUSDT.P", 100, 100, 98, 97, 97)+alerts(t, "01:00 AAA enter_short", "02:00 AAA exit_long", "03:00 AAA exit_short"))
@@ -81,6 +100,7 @@ func TestEachFormOfAFileHasTheSameDeals(t *testing.T) {
 	line := "backtest AAAUSDT --budget 2000" + patientDCA + hourly(t, "AAAUSDT", 100, 100, 101, 104, 104)
 	for _, text := range []string{
 		"time,symbol,action\n2024-01-01 01:00,AAA,enter_long\n2024-01-01 03:00,AAA,exit_long\n",
+		"Time,Symbol,Action,Min Profit\n2024-01-01 01:00,AAA,enter_long,\n2024-01-01 02:00,AAA,exit,3%\n2024-01-01 03:00,AAA,exit,3%\n",
 		"Time;Ticker;Position\r\n1704070800;BINANCE:AAAUSDT;long\r\n1704078000;BINANCE:AAAUSDT;flat\r\n",
 		`[{"symbol": "AAA", "position": "flat", "time": 1704078000000}, {"symbol": "AAA", "position": "long", "time": 1704070800000}]`,
 		"\ufeff" + `{"timestamp": "2024-01-01T02:00:00+01:00", "ticker": "AAA/USDT", "action": "enter_long", "price": 100, "request_id": "a"}
@@ -132,7 +152,7 @@ func TestASearchHasTheSignalsOfEachPart(t *testing.T) {
 }
 
 // BenchmarkBacktestWithSignals runs a basket of dca on a year of minute candles, with and without 100,000 signals. The metric
-// times-as-long compares their processor time, and should be at most 2.
+// times-as-long compares their processor time. It should be at most 2, except with half exits, which cause 24 times as many orders.
 func BenchmarkBacktestWithSignals(b *testing.B) {
 	const minutes, signals = 365 * 1440, 100_000
 	assets, w, random := []string{"AAA", "BBB", "CCC"}, newWorkspace(b), rand.New(rand.NewPCG(1, 1))
@@ -143,7 +163,8 @@ func BenchmarkBacktestWithSignals(b *testing.B) {
 		}
 		w.store(asset+"USDT", 1, 0, minutes, func(i int) float64 { return 100 * math.Exp(walk[i+1]) })
 	}
-	line := strings.Fields("backtest --strategy dca --budget 3000 --symbols AAA,BBB,CCC --hold 2 --candles --brake 0 --data-dir " + w.dir)
+	line := strings.Fields("backtest --strategy dca --budget 3000 --symbols AAA,BBB,CCC --hold 2 --candles --brake 0 --commission 0")
+	line = append(line, "--data-dir", w.dir)
 	used := func(args ...string) float64 {
 		var before, after syscall.Rusage
 		_ = syscall.Getrusage(syscall.RUSAGE_SELF, &before) // it fails only for other arguments
@@ -171,7 +192,7 @@ func BenchmarkBacktestWithSignals(b *testing.B) {
 			var with, without float64
 			for b.Loop() {
 				without += used(line...)
-				with += used(append(line, "--commission", "0", "--signals", path)...)
+				with += used(append(line, "--signals", path)...)
 			}
 			b.ReportMetric(with/without, "times-as-long")
 		})
