@@ -9,7 +9,6 @@ import (
 
 	"hedgehog/exchange"
 	"hedgehog/strategy"
-	"hedgehog/strategy/gate"
 	"hedgehog/strategy/portfolio"
 )
 
@@ -119,12 +118,4 @@ func (s *Signalled) count(r *portfolio.Record, entry string) {
 	default:
 		s.skip(r.Reason, 1)
 	}
-}
-
-// entryOf returns the action that begins a deal of a basket.
-func entryOf(b *gate.Basket) string {
-	if b.Short {
-		return gate.EnterShort
-	}
-	return gate.EnterLong
 }

@@ -100,7 +100,7 @@ func TestEachFormOfAFileHasTheSameDeals(t *testing.T) {
 	line := "backtest AAAUSDT --budget 2000" + patientDCA + hourly(t, "AAAUSDT", 100, 100, 101, 104, 104)
 	for _, text := range []string{
 		"time,symbol,action\n2024-01-01 01:00,AAA,enter_long\n2024-01-01 03:00,AAA,exit_long\n",
-		"Time,Symbol,Action,Min Profit\n2024-01-01 01:00,AAA,enter_long,\n2024-01-01 02:00,AAA,exit,3%\n2024-01-01 03:00,AAA,exit,3%\n",
+		"Time,Symbol,Action,Min Profit\n2024-01-01 01:00,AAA,enter_long,\n2024-01-01 02:00,AAA,exit,0.5%\n2024-01-01 03:00,AAA,exit,0.5%\n",
 		"Time;Ticker;Position\r\n1704070800;BINANCE:AAAUSDT;long\r\n1704078000;BINANCE:AAAUSDT;flat\r\n",
 		`[{"symbol": "AAA", "position": "flat", "time": 1704078000000}, {"symbol": "AAA", "position": "long", "time": 1704070800000}]`,
 		"\ufeff" + `{"timestamp": "2024-01-01T02:00:00+01:00", "ticker": "AAA/USDT", "action": "enter_long", "price": 100, "request_id": "a"}
