@@ -97,6 +97,11 @@ func (b *balancesTest) cancelAll(coin string) {
 // sellAll has the user sell a coin at the exchange.
 func (b *balancesTest) sellAll(coin string) {
 	b.cancelAll(coin)
+	b.sellFree(coin)
+}
+
+// sellFree is sellAll for the coins that no order locks.
+func (b *balancesTest) sellFree(coin string) {
 	sale := exchange.OrderRequest{Symbol: coin + "USDT", ClientID: "user", Side: exchange.Sell, Type: exchange.Market}
 	sale.Quantity = b.engine.Free("hedgehog", coin).RoundFloor(0)
 	if _, err := b.engine.Place(sim.PlaceRequest{Account: "hedgehog", Order: sale}); err != nil {

@@ -68,8 +68,8 @@ func (h bookHost) alone(ctx context.Context) bool {
 	return true
 }
 
-// outsideSales returns the account's sales in the symbol since a time that this cluster has neither ordered nor booked, and
-// trader.Coins.Others.
+// outsideSales returns the account's sales in the symbol that this cluster has neither ordered nor booked, and trader.Coins.Others.
+// They begin at a time, or with the oldest position of another book, whose sale can explain what is missing.
 func (h bookHost) outsideSales(ctx context.Context, since exchange.Micros) (sales []exchange.Fill, others []*strategy.Position, _ error) {
 	client, symbol := h.books.node.Client, h.market.Symbol.Name
 	fills, err := client.RecentFills(ctx, symbol, recoverOrders)
@@ -87,6 +87,11 @@ func (h bookHost) outsideSales(ctx context.Context, since exchange.Micros) (sale
 	if others, err = h.holdersInOtherSymbols(ctx); err != nil {
 		return nil, nil, err
 	}
+	open, err := h.books.node.DB.Replicated.OpenPositions(ctx, symbol)
+	if err != nil {
+		return nil, nil, err
+	}
+	since = heldSince(open, since)
 	positions, err := h.positions(ctx, since) // in one read, since another book may be booking its part
 	if err != nil {
 		return nil, nil, err

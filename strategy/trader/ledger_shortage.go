@@ -108,6 +108,48 @@ func (l *ledger) lacking(holders []holder) (quantity decimal.Decimal, underStops
 	return decimal.Min(l.outflow.Missing, quantity.Sub(l.outflow.Free)), false
 }
 
+// soldBefore returns how much of a holder's coins the account can have sold elsewhere before a time. Only the sell orders that were
+// there during that sale prove that their coins have stayed.
+func (l *ledger) soldBefore(h holder, end exchange.Micros) (sold decimal.Decimal) {
+	first := Never
+	for _, f := range l.outflow.Sales {
+		if h.Symbol == l.market.Symbol.Name && h.Since <= f.Time && f.Time < end {
+			first, sold = min(first, f.Time), sold.Add(f.Quantity)
+		}
+	}
+	exposed := h.Held
+	for i := range h.Orders {
+		if o := &h.Orders[i]; isLiveSale(o) && o.Time != 0 && o.Time < first {
+			exposed = exposed.Sub(h.reserved(i))
+		}
+	}
+	return decimal.Max(decimal.Zero, decimal.Min(sold, exposed))
+}
+
+// soldByOlder returns the missing coins that other books have yet to write off, since they were sold before this book had any.
+func (l *ledger) soldByOlder(holders []holder) (sold decimal.Decimal) {
+	first := Never
+	for _, h := range holders {
+		if !h.foreign && h.Held.Sign() > 0 {
+			first = min(first, h.Since)
+		}
+	}
+	for _, h := range holders {
+		if h.foreign {
+			sold = sold.Add(l.soldBefore(h, first))
+		}
+	}
+	return decimal.Min(sold, decimal.Max(decimal.Zero, l.outflow.Missing))
+}
+
+// lastOpened returns when the newest of the holders got its first coins.
+func lastOpened(holders []holder) (last exchange.Micros) {
+	for _, h := range holders {
+		last = max(last, h.Since)
+	}
+	return last
+}
+
 func (h holder) rank() exchange.Micros {
 	if h.Released {
 		return Never

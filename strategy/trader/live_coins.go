@@ -26,10 +26,11 @@ type Coins struct {
 func (b Live) Available(now exchange.Micros, coins Coins) {
 	b.now, b.ledger.outflow = now, coins
 	b.syncPrice()
-	b.executor.balanceRead(coins.Free, coins.Missing)
-	b.executor.noteAlone(&coins)
-	b.planner.checkDust(coins.Missing)
 	holders := b.ledger.holders()
+	missing := coins.Missing.Sub(b.ledger.soldByOlder(holders))
+	b.executor.balanceRead(coins.Free, missing)
+	b.executor.noteAlone(&coins)
+	b.planner.checkDust(missing)
 	lacking, underStops := b.ledger.lacking(holders)
 	if b.ledger.movedSinceRead && lacking.Sign() > 0 && len(coins.Sales) > 0 { // the book's own orders may explain the difference
 		lacking, b.executor.balance.needed = decimal.Zero, true
@@ -39,6 +40,12 @@ func (b Live) Available(now exchange.Micros, coins Coins) {
 	}
 	for _, h := range holders {
 		if part := decimal.Min(lacking, h.underStops()); underStops && part.Sign() > 0 && !h.shortage.refused {
+			lacking = lacking.Sub(b.writeOff(h, part))
+		}
+	}
+	opened := lastOpened(holders) // an older position can have offered that one's coins in place of its own
+	for _, h := range holders {
+		if part := decimal.Min(lacking, b.ledger.soldBefore(h, opened)); part.Sign() > 0 && !h.shortage.refused {
 			lacking = lacking.Sub(b.writeOff(h, part))
 		}
 	}
