@@ -149,7 +149,8 @@ func hasControl(s story) bool {
 // while the user sees an excuse.
 func (r *storyRun) unmetRequest(excused difference) string {
 	for number, w := range r.asked {
-		var held, parts, stopped, offered float64
+		var parts, stopped, offered float64
+		held := r.ownedBy(number)
 		for _, e := range r.filled {
 			switch id, _ := trader.ParseOrderID(e.ClientOrderID); {
 			case id.Number != number:

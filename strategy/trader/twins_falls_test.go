@@ -54,7 +54,8 @@ func (r *storyRun) outlivesStop() bool {
 			return false
 		}
 		number := numberOf(stop.ClientOrderID)
-		var left, held float64 // by the stop, and now
+		held := r.ownedBy(number)
+		left := held // by the stop
 		for _, e := range r.filled {
 			if numberOf(e.ClientOrderID) != number {
 				continue

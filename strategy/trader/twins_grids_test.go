@@ -6,6 +6,7 @@ import (
 	"maps"
 	"math"
 	"math/rand/v2"
+	"slices"
 	"testing"
 
 	"hedgehog/exchange"
@@ -72,6 +73,19 @@ func drawGrid(r *rand.Rand) strategy.Params {
 	params["lower"], params["upper"] = d("85"), d(oneOf(r, "106", "118"))
 	params["trail_up"] = d(oneOf(r, "0", "1"))
 	return params
+}
+
+// trailsFurther reports whether a symbol's tick lets a price of the story pass more lines of an arithmetic grid with trail_up.
+func (s story) trailsFurther(symbol *exchange.Symbol) bool {
+	if !s.grid["trail_up"].IsPositive() || s.grid["spacing"].IsPositive() {
+		return false
+	}
+	distance := s.grid["upper"].Sub(s.grid["lower"]).Div(s.grid["levels"])
+	return slices.ContainsFunc(s.minutes, func(m minute) bool {
+		rise := m.step.price - s.grid["lower"].InexactFloat64()
+		passed := math.Ceil(rise / distance.InexactFloat64())
+		return m.step.price > s.grid["upper"].InexactFloat64() && math.Ceil(rise/symbol.FloorPrice(distance).InexactFloat64()) > passed
+	})
 }
 
 // noteGridRange is called before a stop, and returns the function to call before the next start. That checks that a grid has

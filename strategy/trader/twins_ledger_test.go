@@ -45,6 +45,10 @@ func (r *storyRun) realizedInJournal() (byMinute map[exchange.Micros]float64, to
 	lots, numbers := make(map[int]*journalLot), make(map[int]int64)
 	var dust journalLot
 	byMinute, tolerance = make(map[exchange.Micros]float64), 0.01
+	for _, p := range r.owned {
+		held := r.ownedBy(p.Number)
+		lots[p.Lot], numbers[p.Lot] = &journalLot{held, held * r.paid}, p.Number
+	}
 	for _, e := range r.filled {
 		id, err := trader.ParseOrderID(e.ClientOrderID)
 		r.must(err)

@@ -99,6 +99,7 @@ func (r *storyRun) outcome() outcome {
 	r.deal.check(o)
 	r.judgeEnd(o)
 	r.judgeGridSales()
+	r.judgeSavings(o)
 	o.faults, r.faults = r.faults, nil
 	r.told, r.explained = nil, 0
 	return o
@@ -119,7 +120,7 @@ func (r *storyRun) readExchange() (o outcome) {
 	}
 	for _, b := range r.engine.Account("a").Balances {
 		if total := b.Free.Add(b.Locked); b.Asset == r.symbol.BaseAsset {
-			o.held = total.InexactFloat64()
+			o.held = total.InexactFloat64() - r.story.savings.kept
 		} else if b.Asset == r.symbol.QuoteAsset {
 			o.worth = total.Sub(cmp.Or(r.story.money, initial)).InexactFloat64()
 		}
