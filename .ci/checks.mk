@@ -151,6 +151,10 @@ seeds-owner: ## histories of the random owner, and of the patient one
 	$(call batch,40) -owner -moving
 	$(call batch,40) -owner -deals
 	$(call batch,40) -owner -grids
+	$(call batch,40) -owner -own
+	$(call batch,20) -owner -own -deals
+	$(call batch,20) -owner -own -grids
+	$(call batch,10) -owner -own -patient
 	$(call batch,40) -owner -control
 	$(call batch,40) -owner -control -protocol okx
 	$(call batch,40) -owner -control -protocol binance-futures

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"flag"
 	"fmt"
+	"math"
 	"math/rand/v2"
 	"slices"
 	"strings"
@@ -11,7 +12,10 @@ import (
 	"time"
 
 	"hedgehog/exchange"
+	"hedgehog/exchange/decimal"
+	"hedgehog/exchange/sim"
 	"hedgehog/node/api"
+	"hedgehog/strategy"
 )
 
 var (
@@ -58,6 +62,7 @@ type turnStory struct {
 	deal         string   // its further parameters, as fields of a JSON object
 	grid         string   // further parameters of a grid that bids in place of the safety orders; "": dca trades
 	endsAt       string   // the price that ends that grid after the last turn
+	paid         int64    // for each of the user's coins with which dca or the grid begins; 0: it begins with cash
 	turns        []turn   // one for each candle from the second on
 }
 
@@ -123,6 +128,10 @@ func drawTurnStory(seed uint64) turnStory {
 		s.grid = fmt.Sprintf(`"spacing":%q,"trail_up":%q`, oneOf(r, "arithmetic", "geometric"), oneOf(r, "false", "true"))
 		s.endsAt = oneOf(r, "79", "79", "121")
 	}
+	r = rand.New(rand.NewPCG(seed, 154))
+	if s.safetyOrders > 0 {
+		s.paid = oneOf[int64](r, 0, 0, 100, 110)
+	}
 	return s
 }
 
@@ -133,6 +142,50 @@ func (s turnStory) dcaBudget() int64 {
 		return 0
 	}
 	return turnBudget - 10 - s.leftover
+}
+
+// own returns the user's coins that dca or the grid begins with. They cost as much as a level of the grid.
+func (s turnStory) own() strategy.Coins {
+	if s.paid == 0 {
+		return strategy.Coins{}
+	}
+	hundredths := 100 * s.dcaBudget() / int64(min(s.safetyOrders, 5)+2) / s.paid
+	return strategy.Coins{Quantity: decimal.New(hundredths, -2), Price: decimal.New(s.paid, 0)}
+}
+
+// savedCoins returns what the user buys at the exchange before the start. An account with play money gets the coins that it lacks.
+func (s turnStory) savedCoins() int64 {
+	if s.paid == 0 || s.paper {
+		return 0
+	}
+	return 2
+}
+
+// begin starts dca or the grid. A handover must cause no fill, but the grid buys for its other level above the price.
+func (s turnStory) begin(r *tightRun, name, settings string) {
+	if s.paid == 0 {
+		r.trade(turnDCACoin, name, settings)
+		return
+	}
+	if s.savedCoins() > 0 {
+		saved := exchange.OrderRequest{Symbol: turnDCACoin + "USDT", ClientID: "saved", Side: exchange.Buy, Type: exchange.Market}
+		saved.Quantity = decimal.New(s.savedCoins(), 0)
+		if _, err := r.exchange.engine.Place(sim.PlaceRequest{Account: "hedgehog", Order: saved}); err != nil {
+			r.t.Fatal(err)
+		}
+	}
+	want := len(r.fills(turnDCACoin))
+	if s.grid != "" {
+		want++
+	}
+	request := api.StartRequest{Symbols: []string{r.symbol(turnDCACoin)}, Own: new(s.own())}
+	request.Trading = fmt.Appendf(nil, `{"strategy":%q,%s}`, name, settings)
+	started, err := r.first().Start(r.t.Context(), request)
+	if err != nil || len(started.Settings) != 1 {
+		r.t.Fatalf("start %s with %s: %+v, %v", name, s.own(), started, err)
+	}
+	time.Sleep(8 * time.Second)
+	r.expect(len(r.fills(turnDCACoin)) == want && r.bids(turnDCACoin) == s.safetyOrders, "the handover has other fills or bids")
 }
 
 func (s turnStory) coins() []string { return tightCoins[:len(s.scripts)] }
@@ -148,7 +201,7 @@ func (s turnStory) start(t *testing.T) *tightRun {
 		prices[coin] = turnLow
 	}
 	money := turnBudget + s.leftover + s.dcaBudget()
-	balance := money
+	balance := money - s.own().Cost().IntPart() + 100*s.savedCoins()
 	if s.limited {
 		balance *= 100
 	}
@@ -159,10 +212,10 @@ func (s turnStory) start(t *testing.T) *tightRun {
 	if s.grid != "" { // two levels are above the price
 		const settings = `"budget":"%d","pause":"0s","stop_price":"80","take_profit_price":"120",
 			"params":{"buy_above":"true","lower":"%d","upper":"105","levels":"%d",%s}`
-		r.trade(turnDCACoin, "grid", fmt.Sprintf(settings, s.dcaBudget(), 101-2*s.safetyOrders, s.safetyOrders+2, s.grid))
+		s.begin(r, "grid", fmt.Sprintf(settings, s.dcaBudget(), 101-2*s.safetyOrders, s.safetyOrders+2, s.grid))
 	} else if s.safetyOrders > 0 {
 		const settings = `"budget":"%d","stop_loss":"0.2","params":{"safety_orders":"%d",%s}`
-		r.trade(turnDCACoin, "dca", fmt.Sprintf(settings, s.dcaBudget(), s.safetyOrders, s.deal))
+		s.begin(r, "dca", fmt.Sprintf(settings, s.dcaBudget(), s.safetyOrders, s.deal))
 	}
 	for i, name := range s.scripts {
 		r.addScript(name, turnScripts[name])
@@ -313,11 +366,11 @@ func (s turnStory) endGrid(r *tightRun) {
 	r.restart()
 	r.hold(turnDCACoin, "100", 30)
 	r.expect(purchases() == want && r.bids(turnDCACoin) == 0, "the grid buys after its end")
-	var coins float64
+	coins := s.own().Quantity.InexactFloat64() - float64(s.savedCoins())
 	for _, f := range r.fills(turnDCACoin) {
 		coins += map[exchange.Side]float64{exchange.Buy: 1, exchange.Sell: -1}[f.Side] * f.Quantity.InexactFloat64()
 	}
-	r.expect(coins < 0.1, "the grid holds coins after its end")
+	r.expect(math.Abs(coins) < 0.1, "the grid has sold other than its coins at its end")
 }
 
 // TestTightMoneyPassesBetweenBooks lets scripts take turns on one account, beside dca or a grid and across restarts. A buyer must get
@@ -331,8 +384,8 @@ func TestTightMoneyPassesBetweenBooks(t *testing.T) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			withScriptsInVirtualTime(t, func(t *testing.T) {
 				s := drawTurnStory(seed)
-				t.Logf("-tight-first %d -tight-runs 1: %s, scripts %s, leftover %d, limited %t, %d safety orders, %s, turns %+v",
-					seed, s.setup, s.scripts, s.leftover, s.limited, s.safetyOrders, cmp.Or(s.grid, s.deal), s.turns)
+				t.Logf("-tight-first %d -tight-runs 1: %s, scripts %s, leftover %d, limited %t, %d safety orders, %s, own %s, turns %+v",
+					seed, s.setup, s.scripts, s.leftover, s.limited, s.safetyOrders, cmp.Or(s.grid, s.deal), s.own(), s.turns)
 				r := s.start(t)
 				for i, turn := range s.turns {
 					s.play(r, i+1, turn)

@@ -132,6 +132,10 @@
 // take-profit price, and the market passes one, often while no node runs (owner_grids_test.go). The rule end-holds says which orders
 // may still buy then.
 //
+// With -own, the first strategy is a manual holding, dca, a grid or a portfolio on spot, and begins with the owner's coins
+// (owner_coins_test.go). It combines with -deals, -grids, -control and -patient. The coins become a lot with the stated cost, so the
+// usual rules apply. The rules given-as-asked and earlier-loss-is-free are in owner_gifts_test.go.
+//
 // # Forecasts
 //
 // The judge compares the effects in the owner's answers with the journal. A comparison begins with a command while the books are at

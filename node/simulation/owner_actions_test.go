@@ -118,7 +118,8 @@ type change struct {
 	reinvest *bool
 	// viaStart uses a basket's start, although the owner means only the settings.
 	viaStart bool
-	stored   bool // its exits are in the log already
+	stored   bool  // its exits are in the log already
+	gift     *gift // of a start; may be nil
 }
 
 func sellsByItself(s *ownStrategy) bool {
@@ -146,6 +147,11 @@ func (f exitFlags) fieldsFor(s *ownStrategy) fields {
 
 // apply sends a change, and tells the judge what it means.
 func (r *ownerRun) apply(s *ownStrategy, c change) {
+	if begin := r.beginWith; begin != nil {
+		r.beginWith = nil
+		begin(c)
+		return
+	}
 	r.awaitRest()
 	c.flags = c.flags.takenBy(s)
 	books, trading := r.judge.booksOf(s), c.flags.fieldsFor(s)
@@ -196,6 +202,9 @@ func (r *ownerRun) apply(s *ownStrategy, c change) {
 		settles = append(settles, r.judge.begin(books[n:n+1], func(i *intent) { mean(i); start(i); i.weight, i.sold = weight, 0 }))
 	}
 	warnings, effects, repeated, err := r.sendSettings(s, c, trading)
+	if c.gift != nil {
+		r.giftAnswered(c.gift, err)
+	}
 	if mayStart {
 		r.judge.rebalance(books)
 	}
@@ -230,12 +239,12 @@ func (r *ownerRun) sendSettings(s *ownStrategy, c change, trading fields) (_ []s
 		for n, weight := range c.weights {
 			weights[r.symbols[s.symbols[n]]], body["weights"] = fmt.Sprint(weight), weights
 		}
-		repeated, err = r.send(http.MethodPost, "/baskets/"+s.name+"/start", body, &answer)
+		repeated, err = r.sendStart("/baskets/"+s.name+"/start", body, c.gift, &answer)
 	case s.isBasket():
 		repeated, err = r.send(http.MethodPatch, "/baskets/"+s.name, body, &answer)
 	case c.starts:
 		body["symbols"], body["book"], body["store"] = []string{symbol}, s.name, false
-		if repeated, err = r.send(http.MethodPost, "/symbols/start", body, &answer); err == nil && len(answer.Settings) == 0 {
+		if repeated, err = r.sendStart("/symbols/start", body, c.gift, &answer); err == nil && len(answer.Settings) == 0 {
 			err = errors.New(answer.Failed[symbol])
 		} else if err == nil {
 			answer.Warnings = answer.Settings[0].Warnings
@@ -633,10 +642,14 @@ func drawLimits(d *dice, s *ownStrategy) (string, func(*ownerRun)) {
 	}
 }
 
-func (r *ownerRun) setLimits(limits map[string]float64) {
+func (r *ownerRun) setLimits(limits map[string]float64) { r.setLimitsWith(limits, nil) }
+
+// setLimitsWith is setLimits with further limits that belong to no asset.
+func (r *ownerRun) setLimitsWith(limits map[string]float64, more fields) {
 	r.awaitRest()
 	r.judge.observe(func() { r.judge.limits.set(limits) })
 	body := fields{"assets": fields{"USDT": exitFlags(limits).fields()}}
+	maps.Copy(body, more)
 	mean := func(i *intent) { i.budgetLimit, i.limited = limits["budget"], len(limits) > 0 }
 	if !r.command(r.judge.booksOf(nil), mean, http.MethodPut, "/limits", body, nil) {
 		r.judge.observe(func() { r.judge.limits.unobservable = true })

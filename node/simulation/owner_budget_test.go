@@ -36,11 +36,11 @@ func (c *change) money() string {
 	return fmt.Sprintf("budget %v, reinvest %t", c.budget, *c.reinvest)
 }
 
-// realize records a strategy's realized profit after a sale.
+// realize records a strategy's realized profit after a sale, without the losses that given coins had before.
 func (j *judge) realize(s *ownStrategy) {
 	var amount float64
 	for _, b := range j.booksOf(s) {
-		amount += b.cash
+		amount += b.cash + b.exempt
 		for _, l := range b.lots {
 			amount += l.sign * l.held * l.average
 		}
@@ -97,9 +97,19 @@ func (j *judge) fund(s *ownStrategy, budget float64, reinvest *bool) func(*inten
 		case before.budget == 0:
 			i.from = low
 		case i.reinvests && (!before.reinvests || i.budget != before.budget):
-			i.from = max(i.from, low)
+			i.from = max(i.from, low-j.openGain(s))
 		}
 	}
+}
+
+// openGain returns what the partial sales of a strategy's open positions have gained. That counts for a budget only once they end.
+func (j *judge) openGain(s *ownStrategy) (sum float64) {
+	for _, b := range j.booksOf(s) {
+		for _, l := range b.lots {
+			sum += max(0, l.gained)
+		}
+	}
+	return sum
 }
 
 // allowed returns what a strategy's positions may cost now.
@@ -107,6 +117,14 @@ func (j *judge) allowed(s *ownStrategy, i *intent) float64 {
 	_, high := j.realizedSince(s, j.now)
 	if gain := high - i.from; gain < 0 || i.reinvests {
 		return i.budget + gain
+	}
+	return i.budget
+}
+
+// leastAllowed returns what a strategy's positions may certainly cost now. After a loss, that is rounded down to whole percent.
+func (j *judge) leastAllowed(s *ownStrategy, i *intent) float64 {
+	if low, _ := j.realizedSince(s, j.now); low < i.from {
+		return 0.99*i.budget + low - i.from
 	}
 	return i.budget
 }

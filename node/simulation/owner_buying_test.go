@@ -34,20 +34,26 @@ func (r *ownerRun) checkBuying() {
 		r.halt("")
 	}
 	for _, s := range r.strategies {
-		var expected bool
-		j.observe(func() { expected = j.expectsPurchase(s) })
-		if !expected {
-			continue
-		}
-		r.logf("owner: expects a purchase of %s", s.name)
-		settled := r.giveChance(s)
-		j.observe(func() {
-			j.w.checks(runningBuys)
-			if !settled {
-				j.violate(runningBuys, "%s is running and has bought nothing at its chance, and no alert says why", s.name)
-			}
-		})
+		r.expectPurchase(s)
 	}
+}
+
+// expectPurchase applies runningBuys to a strategy.
+func (r *ownerRun) expectPurchase(s *ownStrategy) {
+	j := r.judge
+	var expected bool
+	j.observe(func() { expected = j.expectsPurchase(s) })
+	if !expected {
+		return
+	}
+	r.logf("owner: expects a purchase of %s", s.name)
+	settled := r.giveChance(s)
+	j.observe(func() {
+		j.w.checks(runningBuys)
+		if !settled {
+			j.violate(runningBuys, "%s is running and has bought nothing at its chance, and no alert says why", s.name)
+		}
+	})
 }
 
 // expectsPurchase reports whether a strategy is certainly running, and uses none of its money.

@@ -68,7 +68,7 @@ func (d *dice) drawEndingStart(c change, s *ownStrategy) (string, func(*ownerRun
 		}
 		start.mean = func(i *intent) {
 			c.mean(i)
-			i.middle = middle
+			i.middle, i.buysAbove = middle, buysAbove && s.base == "grid"
 		}
 		r.apply(s, start)
 	}

@@ -28,6 +28,7 @@ type history struct {
 	bnb        bool          // the account pays its fees in BNB, which the owner buys
 	faults     bool          // there are three nodes, and faults
 	long       bool          // its script opens long positions in a perpetual
+	saved      bool          // the owner has coins before any node runs
 	sellsLast  bool          // it ends with an emergency sale, after which all strategies have to buy again
 	delay      time.Duration // of its start, so that funding is due during it
 	strategies []*ownStrategy
@@ -117,7 +118,7 @@ func drawHistory(seed uint64) history {
 		h.protocol = protocol
 	case *control:
 		h.protocol, h.bnb = protocol, protocol == binanceSpot && d.oneIn(5)
-	case paper && !*deals && !*grids:
+	case paper && !*deals && !*grids && !*ownCoins:
 		h.protocol = paperOKX
 	case d.oneIn(2):
 		h.protocol = okxSpot
@@ -187,7 +188,7 @@ func drawHistory(seed uint64) history {
 	return d.finish(seed)
 }
 
-// finish adds the actions of dca, -moving, -deals, -grids and -control, the edits, and sometimes a last one that no node sees.
+// finish adds the actions of dca, -moving, -deals, -grids, -control and -own, the edits, and sometimes a last one that no node sees.
 // It numbers all.
 func (d *dice) finish(seed uint64) history {
 	if *moving || *deals {
@@ -204,6 +205,9 @@ func (d *dice) finish(seed uint64) history {
 	}
 	if *control {
 		d.drawControl(seed)
+	}
+	if *ownCoins {
+		d.drawGifts(seed)
 	}
 	undisturbed := *patient || seed%4 == 1 // an edit has an order replaced, which can hide that it was outdated
 	edits := d.history.canEdit() && !undisturbed
@@ -262,6 +266,9 @@ func (d *dice) strategy() *ownStrategy {
 		s.kind, s.ends = builtIn, true
 		bases = []string{"grid", "grid", "grid", "grid", "dca", "naive"}
 	}
+	if *ownCoins && len(h.strategies) == 0 {
+		bases = d.takesCoins(s)
+	}
 	switch s.kind {
 	case builtIn:
 		s.base = pick(d, bases...)
@@ -311,6 +318,9 @@ type ownerRun struct {
 	restored bool
 	hurries  bool           // a patient owner's next command does not wait
 	faulty   sync.WaitGroup // faults that have yet to end
+
+	beginWith func(change) // takes the next change in place of apply; may be nil
+	gift      *gift        // the latest that was accepted
 }
 
 const (
@@ -346,6 +356,9 @@ func (h history) run(w *world) error {
 		if withLadders() {
 			r.prepareLadder()
 		}
+		if h.saved {
+			r.acquire(h.strategies[0], savedCoins)
+		}
 		r.startNodes()
 		defer r.faulty.Wait()
 		defer r.judge.report()
@@ -360,6 +373,7 @@ func (h history) run(w *world) error {
 		}
 		r.faulty.Wait()
 		r.awaitRules()
+		r.judge.checkEarlierLosses()
 		r.checkBuying()
 		r.awaitRules()
 		if onFutures() {

@@ -29,7 +29,8 @@ type intent struct {
 	params    dealParams
 	keepsDeal bool // it is finishing, and an open deal of dca still buys
 	// middle is the middle of a grid's given range, or 0.
-	middle float64
+	middle    float64
+	buysAbove bool // its grid buys the coins for the levels above the price
 	// The strategy's realized profit beyond from changes the budget. Only with reinvests does it raise it.
 	reinvests  bool
 	from       float64

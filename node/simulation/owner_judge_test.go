@@ -46,6 +46,9 @@ type ownMarket struct {
 	untracked bool
 	// soldFor is true while the owner's last sale at the exchange explains all that is missing.
 	soldFor bool
+
+	earlier        float64 // what given coins had gained before their handover
+	peak, drawdown float64 // see followLoss
 }
 
 // ownBook is a strategy in one symbol.
@@ -74,6 +77,12 @@ type ownBook struct {
 	withdrawal withdrawal
 	ending     bookEnd
 	deal       *ownDeal // the latest of dca, or nil
+
+	gift       *gift         // from its request until anything else may happen to the book, or nil
+	offered    time.Duration // when the latest one was sent
+	wasGiven   bool          // it has ever got coins from the owner
+	soldBought bool          // it has sold coins of a lot that has bought
+	exempt     float64       // the sum of its givenLot.exempt
 
 	ceiling *ceiling      // nil unless the owner has asked for less than its position has
 	raised  time.Duration // when the owner has last asked for more
@@ -122,6 +131,7 @@ type judge struct {
 	limits    lossLimits
 	volume    float64          // of all fills of perpetuals, whose fees the log does not show
 	lateBills float64          // the sum of the bills that nodes may lack for a while, without their signs
+	rejected  time.Duration    // when the exchange has last refused an order
 	active    time.Duration    // when something has last happened
 	broken    checkertest.Rule // the first one, or ""
 	violation string
@@ -206,6 +216,7 @@ func (j *judge) advance() {
 	j.now = now
 	j.noteTimers(closed)
 	for _, m := range j.markets {
+		m.followLoss()
 		if closed {
 			m.closes = [3]float64{m.price, m.closes[0], m.closes[1]}
 		}
@@ -348,6 +359,7 @@ func (j *judge) record(e sim.JournalEntry) {
 	j.observe(func() {
 		j.noteEntry(&e)
 		if e.Event == sim.JournalReject {
+			j.rejected = j.now
 			return
 		}
 		j.active = j.now
@@ -381,6 +393,7 @@ func (j *judge) record(e sim.JournalEntry) {
 			return
 		}
 		b := j.books[at]
+		j.followGift(b, id, &e)
 		isSale := id.Side == exchange.Sell && e.Event == sim.JournalFill
 		if isSale {
 			j.notePause(b, id, &e)
@@ -402,6 +415,7 @@ func (j *judge) record(e sim.JournalEntry) {
 		case e.Event == sim.JournalFill:
 			j.noteStopFill(b, &e)
 			j.sold(b, id, &e)
+			j.checkGiven(b)
 			j.realize(b.strategy)
 		}
 		o, open := j.orders[e.ClientOrderID]
@@ -517,7 +531,7 @@ func isExitLeg(leg int) bool { return leg > strategy.MaxLeg && leg != strategy.P
 
 // notePause records that a sale can begin a pause that the owner has asked for.
 func (j *judge) notePause(b *ownBook, id trader.OrderID, e *sim.JournalEntry) {
-	wins := b.lots[id.Lot].isTrailsWin(e)
+	wins := b.lots[id.Lot].isTrailsWin(e) || b.lots[id.Lot].winsSinceHandover(e.Price.InexactFloat64())
 	beginsPause := func(i *intent) bool {
 		atTakeProfit := i.exit("take_profit") > 0 // the strategy's own limit sale can rest there
 		asked := (isExitLeg(id.Leg) || atTakeProfit || b.deal != nil) && i.pauses || i.lossPauses && !wins
@@ -538,7 +552,9 @@ func (j *judge) sold(b *ownBook, id trader.OrderID, e *sim.JournalEntry) {
 	}
 	j.checkReason(b, l, id.Leg, e)
 	l.gained += l.sign * (e.Price.InexactFloat64() - l.average) * e.Quantity.InexactFloat64()
-	if l.held -= e.Quantity.InexactFloat64(); l.held*b.market.price >= dustValue {
+	l.held -= e.Quantity.InexactFloat64()
+	j.exemptLoss(b, l, e.Quantity.InexactFloat64())
+	if l.held*b.market.price >= dustValue {
 		l.position = -1 // the rest may go on as another one
 		return
 	}
@@ -558,7 +574,7 @@ func (j *judge) sold(b *ownBook, id trader.OrderID, e *sim.JournalEntry) {
 	case byExit && !l.closed && b.strategy.kind != manualOrders &&
 		everyIntent(all, func(i *intent) bool { return i.pauses && !i.sellsAll() }):
 		b.pausedSince = j.known()
-	case l.gained < -1 && !l.closed && everyIntent(all, func(i *intent) bool { return i.lossPauses && !i.sellsAll() }):
+	case l.countedGain() < -1 && !l.closed && everyIntent(all, func(i *intent) bool { return i.lossPauses && !i.sellsAll() }):
 		b.pausedSince = j.known()
 	}
 }
@@ -568,6 +584,7 @@ type lossLimits struct {
 	values       map[string]float64 // by name
 	profits      []float64          // of the latest seconds
 	start, high  float64            // the lowest that the nodes may have for the start of the day, and for the highest profit
+	lowest       float64            // of all that there have been, or 0
 	reached      map[string]bool
 	unobservable bool // the judge does not know the profit that the nodes see
 }
@@ -593,6 +610,7 @@ func (l *lossLimits) sample(now time.Duration, profit float64, watched bool) {
 // set takes new limits. Removing one ends its effect.
 func (l *lossLimits) set(values map[string]float64) {
 	l.values, l.profits = values, nil
+	l.noteLowest(values)
 	if l.reached == nil {
 		l.reached = make(map[string]bool)
 	}

@@ -30,7 +30,8 @@ type lot struct {
 	given                   ownPrices // by the owner; they replace the four prices above
 	moving                  movingLot
 	parts                   parts
-	deal                    *ownDeal // nil unless it is dca's
+	deal                    *ownDeal  // nil unless it is dca's
+	gift                    *givenLot // nil unless it has begun with the owner's coins
 
 	// bases are the average prices from which its exits may count now, and pastBases all that they have counted from.
 	bases, pastBases []float64

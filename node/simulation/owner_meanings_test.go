@@ -194,6 +194,9 @@ func (j *judge) sellOutside(m *ownMarket) {
 			}
 			for _, l := range b.lots { // the proceeds belong to the book
 				b.cash += l.sign * l.held * m.price
+				sold := l.held
+				l.gained, l.held = l.gained+l.sign*sold*(m.price-l.average), 0
+				j.exemptLoss(b, l, sold)
 			}
 			clear(b.lots)
 			j.realize(b.strategy)

@@ -65,6 +65,8 @@ type ownDeal struct {
 	firstPrices     span    // that a node may have seen before that
 	prices          span    // since then
 	mayBeCut        bool    // by a risk limit
+	// left is what the owner's coins leave of the budget, or nil. value and quantity then give only the price at the handover.
+	left *span
 
 	spent     map[int]float64 // by leg; margin for a perpetual
 	requests  int             // to add funds, unless they were refused
@@ -204,6 +206,9 @@ func (l *lot) isSafetyOrder(p dealParams, leg int, e *sim.JournalEntry) bool {
 	if l.perpetual { // a market order, whose contracts were counted at a price that its node has seen
 		atLevel = l.beyond(d.prices.low, level, -slack) || l.beyond(d.prices.high, level, -slack)
 		first = span{d.quantity * d.firstPrices.low / l.leverage, d.quantity * d.firstPrices.high / l.leverage}
+	}
+	if d.left != nil {
+		first = p.firstBeside(*d.left)
 	}
 	amount := d.amountWith(leg, e)
 	if !l.perpetual { // OKX may have lowered its price

@@ -54,8 +54,8 @@ func runOwner(t *testing.T, seed uint64, verbose io.Writer) result {
 	for _, a := range h.actions {
 		numbers = append(numbers, fmt.Sprint(a.number))
 	}
-	r.replay = fmt.Sprintf("-owner -patient=%t -control=%t -moving=%t -deals=%t -grids=%t -protocol %s -seed %d -keep %s",
-		*patient, *control, *moving, *deals, *grids, protocol, seed, strings.Join(numbers, ","))
+	r.replay = fmt.Sprintf("-owner -patient=%t -control=%t -moving=%t -deals=%t -grids=%t -own=%t -protocol %s -seed %d -keep %s",
+		*patient, *control, *moving, *deals, *grids, *ownCoins, protocol, seed, strings.Join(numbers, ","))
 	if len(r.violations) > 0 {
 		r.violations = append(r.violations[:1], h.describe()...)
 	}

@@ -94,6 +94,8 @@ func expectedRules() []checkertest.Rule {
 		return chartRules
 	case *owner && *patient:
 		return []checkertest.Rule{forecastHolds, forecastHolds + " (orders in flight)", concernsComplete, dryRunIsDry}
+	case *owner && *ownCoins:
+		return append([]checkertest.Rule{stopsHold, dueIsSold, boughtAsAsked, figuresTrue, soldAsAsked, shownRests}, giftRules...)
 	case *owner && *control:
 		return controlCounts
 	case *owner && withLadders():
