@@ -124,3 +124,19 @@ func (m *dealModel) take(quantity, paid float64) {
 		m.orders[leg] = plannedOrder{o.price, o.spend * share}
 	}
 }
+
+// No trade follows within the first second.
+func TestOwnCoinsBeyondTheTargetTrailAtOnce(t *testing.T) {
+	s := story{book: "dca", minutes: []minute{startWith(settingValues{"stop_loss": "0.05"})}}
+	s.deal = settingValues{"profit_target": "0.05", "trail": "0.04"}
+	s.savings.given = strategy.Coins{Quantity: d("3"), Price: d("80")}
+	var first outcome
+	look := func(m runMinute) {
+		m.at(10.1, func() { m.owner.SetPrice(m.now, m.now, 100e8) })
+		m.at(11.5, func() { first = m.readExchange() })
+	}
+	tell(t, s, twin{minutes: 1, detour: detour{take: look}})
+	if want := []openOrder{{stopOrder, 96, 3}}; !slices.Equal(first.orders, want) {
+		t.Errorf("orders %v, want %v", first.orders, want)
+	}
+}

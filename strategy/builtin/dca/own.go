@@ -33,3 +33,13 @@ func (s *dca) dealBeside(cost decimal.Decimal) *strategy.Deal {
 	unit, _ := left.QuoRem(s.parts.Sub(s.firstPart), places)
 	return s.dealWith(s.deal.Budget, unit)
 }
+
+// ownTrailStops returns the first stop of own coins that were beyond the trail's start at their handover, or nil. A later trade
+// would start the trail too, but until then they would have safety orders and no such stop.
+func ownTrailStops(p *strategy.Position, trail *strategy.ProfitTrail) []strategy.Stop {
+	isNew := p.Own != nil && len(p.Orders) == 0 && p.Stop.IsZero()
+	if !isNew || p.Own.MarketPrice.LessThan(trail.Start) {
+		return nil
+	}
+	return []strategy.Stop{{Lot: p.Lot, Price: p.Own.MarketPrice.Mul(one.Sub(trail.Distance))}}
+}
