@@ -61,13 +61,14 @@ func TestReportsAndComparisonsRepeatTheHandoverOfOwnCoins(t *testing.T) {
 					t.Errorf("the difference is %+v, want only shared positions", results.Difference)
 				}
 
-				live := orFail(r.first().Preview(t.Context(), api.BacktestRequest{Symbol: "SOLUSDT", Book: name, CompareLive: true}))(t).Live
+				request := api.BacktestRequest{Symbol: "SOLUSDT", Book: name, CompareLive: true}
+				live := orFail(r.first().Preview(t.Context(), request))(t).Live
 				if d := live.Comparison; d.Live != nil || d.Backtest != nil || d.Same == 0 {
 					t.Errorf("after %d decisions, live trading has %+v and the backtest %+v", d.Same, d.Live, d.Backtest)
 				}
 				wantAbout(t, "the live profit of the chart", *live.Profit, profit)
 
-				request := api.BacktestRequest{Symbol: "SOLUSDT", Book: name, Own: coinsOf("2@110")}
+				request = api.BacktestRequest{Symbol: "SOLUSDT", Book: name, Own: coinsOf("2@110")}
 				wantAbout(t, "the profit of a backtest", orFail(r.first().Preview(t.Context(), request))(t).Result.Profit, profit)
 
 				notes := orFail(r.first().Export(t.Context(), api.ExportQuery{Kind: "fills", Format: "koinly"}, io.Discard))(t)
@@ -128,7 +129,8 @@ func TestThePreviewOfAStopCountsFromTheCostOfOwnCoins(t *testing.T) {
 	withOwnCoins(t, 0, func(r *tightRun) {
 		t := r.t
 		preview := func(coins, trading string) (api.StopPreview, error) {
-			return r.first().PreviewStop(t.Context(), api.StopPreviewRequest{Symbol: "SOLUSDT", Own: coinsOf(coins), Trading: []byte("{" + trading + "}")})
+			request := api.StopPreviewRequest{Symbol: "SOLUSDT", Own: coinsOf(coins), Trading: []byte("{" + trading + "}")}
+			return r.first().PreviewStop(t.Context(), request)
 		}
 		manual := orFail(preview("2@105", `"strategy":"manual","stop_loss":"10%"`))(t)
 		wantAbout(t, "the invested amount", manual.Invested, 210)

@@ -101,7 +101,8 @@ func TestABacktestWithSignalsHasTheFillsOfTheLiveRun(t *testing.T) {
 			inVirtualTime(t, func(t *testing.T) {
 				r := startTightRun(t, setup{nodes: 1}, 50_000, equalPrices())
 				trading := fmt.Sprintf(`{"strategy":%q,"budget":"3000",%s}`, name, settings)
-				r.send("POST /baskets/deals/start", `{"symbols":["ETH","SOL","LTC"],"hold":2,"on_signal":true,"max_delay":"1m","trading":%s}`, trading)
+				r.send("POST /baskets/deals/start",
+					`{"symbols":["ETH","SOL","LTC"],"hold":2,"on_signal":true,"max_delay":"1m","trading":%s}`, trading)
 				r.send("PATCH /symbols", `{"symbols":["ETHUSDT","SOLUSDT","LTCUSDT"],"change":{"collect_trade_events":true}}`)
 				time.Sleep(10 * time.Second)
 				messages := r.sendRandomAlerts(rand.New(rand.NewPCG(1, 2)), 70)
@@ -111,7 +112,8 @@ func TestABacktestWithSignalsHasTheFillsOfTheLiveRun(t *testing.T) {
 				}
 				for _, coin := range signalledCoins {
 					if got, want := describeFills(tested[coin]), describeFills(r.fills(coin)); !slices.Equal(got, want) {
-						t.Errorf("%s: the backtest has the fills\n%s\nand the exchange\n%s", coin, strings.Join(got, "\n"), strings.Join(want, "\n"))
+						t.Errorf("%s: the backtest has the fills\n%s\nand the exchange\n%s",
+							coin, strings.Join(got, "\n"), strings.Join(want, "\n"))
 					}
 				}
 				results, causes := compared(t, r.first(), api.ResultsQuery{Book: "deals"})
@@ -123,7 +125,8 @@ func TestABacktestWithSignalsHasTheFillsOfTheLiveRun(t *testing.T) {
 					t.Error("with the settings of a member, a backtest without signals has bought nothing")
 				}
 				request.CompareLive = true
-				if _, err := r.first().Preview(t.Context(), request); err == nil || !strings.Contains(err.Error(), "compare the whole basket") {
+				_, err := r.first().Preview(t.Context(), request)
+				if err == nil || !strings.Contains(err.Error(), "compare the whole basket") {
 					t.Errorf("the comparison of one member ends with %v", err)
 				}
 			})

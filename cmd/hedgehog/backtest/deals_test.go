@@ -15,7 +15,7 @@ import (
 	"hedgehog/cmd/hedgehog/program/programtest"
 )
 
-// alerts returns the flag for a file of signals on 2024-01-01, from texts such as "01:30 AAA enter_long", which can end with further fields.
+// alerts returns the flag for a file of signals on 2024-01-01, from texts such as "01:30 AAA enter_long". Further fields can follow.
 func alerts(t *testing.T, signals ...string) string {
 	t.Helper()
 	var text string
@@ -33,7 +33,8 @@ func TestSignalsBeginAndEndTheDealsOfABasket(t *testing.T) {
 	line := "backtest --symbols AAA,BBB --hold 1 --budget 2000" + patientDCA +
 		hourly(t, "AAAUSDT", 100, 100, 101, 104, 104, 104, 104) + hourly(t, "BBBUSDT", 50, 50, 50, 50, 52, 52, 52) +
 		alerts(t, "00:20 AAA enter_long", "00:20 AAA enter_long", "01:10 AAA enter_long", "01:20 BBB enter_long", "01:30 BBB exit_long",
-			`02:10 AAA exit_long , "min_profit": "2%"`, `03:10 AAA exit_long , "min_profit": "2%"`, "03:10 BBB enter_long", "09:00 BBB exit_long")
+			`02:10 AAA exit_long , "min_profit": "2%"`, `03:10 AAA exit_long , "min_profit": "2%"`,
+			"03:10 BBB enter_long", "09:00 BBB exit_long")
 	document, fills := withFills(t, line)
 	wantMatches(t, fills, `^01:00 BUY 10 at 100 A, 04:00 SELL 10 at 104 A, 04:00 BUY 19\.2\d* at 52 B$`)
 	wantFields(t, document, `{"signalled": {"signals": 8, "deals": 2, "exits": 1}, "exits": [{"reason": "signal", "profit": 40}]}`)
@@ -57,7 +58,8 @@ func TestAnEntryWaitsForItsScriptUntilItExpires(t *testing.T) {
 	line := "backtest AAAUSDT --commission 0 --budget 800 --strategy " + script + hourly(t, "AAAUSDT", 100, 100, 100, 80, 80, 80) +
 		alerts(t, "01:30 AAA enter_long")
 	// The entry arrives at the next open, and the script wants to buy two hours after that.
-	for delay, want := range map[string]string{"": "", " --max-delay 119m": "", " --max-delay 2h": "04:00 BUY 10 at 80 A", " --max-delay 0": "04:00 BUY 10 at 80 A"} {
+	const bought = "04:00 BUY 10 at 80 A"
+	for delay, want := range map[string]string{"": "", " --max-delay 119m": "", " --max-delay 2h": bought, " --max-delay 0": bought} {
 		document, fills := withFills(t, line+delay)
 		wantFills(t, fills, want)
 		wantFields(t, document, `{"results": [{"refused": 0}]}`)
@@ -103,7 +105,8 @@ func TestEachFormOfAFileHasTheSameDeals(t *testing.T) {
 		"Time,Symbol,Action,Min Profit\n2024-01-01 01:00,AAA,enter_long,\n2024-01-01 02:00,AAA,exit,0.5%\n2024-01-01 03:00,AAA,exit,0.5%\n",
 		"Time;Ticker;Position\r\n1704070800;BINANCE:AAAUSDT;long\r\n1704078000;BINANCE:AAAUSDT;flat\r\n",
 		`[{"symbol": "AAA", "position": "flat", "time": 1704078000000}, {"symbol": "AAA", "position": "long", "time": 1704070800000}]`,
-		"\ufeff" + `{"timestamp": "2024-01-01T02:00:00+01:00", "ticker": "AAA/USDT", "action": "enter_long", "price": 100, "request_id": "a"}
+		"\ufeff" + `
+		{"timestamp": "2024-01-01T02:00:00+01:00", "ticker": "AAA/USDT", "action": "enter_long", "price": 100, "request_id": "a"}
 		{"timestamp": "2024-01-01T04:00:00Z", "ticker": "AAA/USDT", "action": "enter_long", "price": 104, "request_id": "a"}
 
 		{"timestamp": "2024-01-01T03:00:00Z", "ticker": "AAA/USDT", "action": "enter_short", "price": 104, "request_id": "b"}`,

@@ -59,8 +59,8 @@ func OptimizeCommand() *cli.Command {
 			&cli.IntFlag{Name: "top", Usage: "show the best `N` of each window", Value: 10},
 			&cli.IntFlag{Name: "hold", Usage: "let `N` of the symbols be open at a time, each with an equal part of the budget", DefaultText: "each has the budget"},
 			&cli.StringSliceFlag{Name: "symbols", Usage: "instead of arguments, let these `ASSETS` or symbols share the budget, such as BTC,ETH,SOL"},
-			&cli.StringFlag{Name: "signals", Usage: "begin and end deals on the signals in `FILE`: JSON lines with a time, or CSV with the header " +
-				"time,symbol,action"},
+			&cli.StringFlag{Name: "signals", Usage: "begin and end deals on the signals in `FILE`: JSON lines with a time, " +
+				"or CSV with the header time,symbol,action"},
 			maxDelayFlag(), candlesFlag(), walletFlag(),
 		}, tradeFlags(), setupFlags(), []cli.Flag{
 			allColumnsFlag(), csvFlag(), command.TokenFlag(), command.TimezoneFlag(), command.JSONFlag(),

@@ -28,7 +28,8 @@ func addOwn(c *cli.Context, r *load.Request) error {
 	text := strings.Join(c.StringSlice("own"), " ")
 	own, err := settings.OwnByAsset(c, []string{r.Symbols[0] + "=" + text})
 	if err != nil {
-		return command.UsageErrorf(c, "--own %.50q: want a quantity such as 0.05, or 0.05@60000 with the price that you paid for one coin", text)
+		const want = "a quantity such as 0.05, or 0.05@60000 with the price that you paid for one coin"
+		return command.UsageErrorf(c, "--own %.50q: want %s", text, want)
 	}
 	r.Own = own
 	return nil

@@ -70,7 +70,8 @@ func TestOwnCoinsWithoutAnExitAreBuyAndHold(t *testing.T) {
 	for i, price := range []string{"", "@40", "@160"} {
 		document, _ := mustRunLine(t, "backtest AAAUSDT --strategy manual --json --own 2"+price+days)
 		profit := [...]int{200, 320, 80}[i]
-		wantFields(t, document, fmt.Sprintf(`{"profit": %d, "buy_and_hold": %[1]d, "max_drawdown": 0, "fills": 0, "time_in_market": 1}`, profit))
+		wantFields(t, document, fmt.Sprintf(`{"profit": %d, "buy_and_hold": %[1]d, "max_drawdown": 0, "fills": 0,
+			"time_in_market": 1}`, profit))
 		for row := range strings.Lines(document) {
 			if strings.Contains(row, `"cagr"`) || strings.Contains(row, `"sharpe"`) {
 				annual[i] += row
@@ -83,7 +84,8 @@ func TestOwnCoinsWithoutAnExitAreBuyAndHold(t *testing.T) {
 }
 
 func TestDCAAveragesOwnCoinsDownAndTheirEarlierLossLeavesItsBudget(t *testing.T) {
-	const dca = "backtest AAAUSDT --strategy dca --commission 0 --budget 1300 --set safety_orders=1 --set deviation=10% --set volume_scale=1 "
+	const dca = "backtest AAAUSDT --strategy dca --commission 0 --budget 1300 --set safety_orders=1 --set deviation=10% " +
+		"--set volume_scale=1 "
 	// The safety order gets the 900 that the coins leave. The target is 20 % above the average of 1300 / 12.
 	_, fills := withFills(t, dca+"--own 2@200 --set profit_target=20%"+hourly(t, "AAAUSDT", 100, 89, 131))
 	wantMatches(t, fills, `^01:00 BUY 10 at 90, 02:00 SELL 12 at 130(\.0+1)?(,|$)`)
@@ -123,7 +125,7 @@ func TestOwnCoinsThatABacktestRefuses(t *testing.T) {
 		"backtest AAAUSDT --strategy dca --own 0" + a:                             `--own "0": want a quantity`,
 		"backtest AAAUSDT --strategy dca --own 1@x" + a:                           `--own "1@x": want a quantity`,
 		"backtest AAAUSDT --strategy dca --own 1 --own 2" + a:                     "want a quantity",
-		"backtest AAAUSDT --strategy dca --own 11" + a:                            "they cost 1100 USDT, and the budget of 1000 includes that",
+		"backtest AAAUSDT --strategy dca --own 11" + a:                            "1100 USDT, and the budget of 1000 includes that",
 		"backtest AAAUSDT --strategy naive --own 1" + a:                           "naive begins only with cash",
 		"backtest AAAUSDT --strategy manual --own 1 --budget 500" + a:             "leave out --budget",
 		"backtest AAAUSDT --strategy manual --own 1@120 --stop-loss 10%" + a:      "the stop-loss at 108 would sell them at once",
@@ -141,8 +143,8 @@ func TestOwnCoinsThatABacktestRefuses(t *testing.T) {
 }
 
 func TestASearchBeginsEachPartWithTheOwnCoins(t *testing.T) {
-	line := "optimize AAAUSDT --strategy manual --commission 0 --param trailing_stop=5%,50% --split 0.5 --name mine --data-dir " + t.TempDir() +
-		hourly(t, "AAAUSDT", 100, 120, 108, 80, 50, 60, 54, 40)
+	line := "optimize AAAUSDT --strategy manual --commission 0 --param trailing_stop=5%,50% --split 0.5 --name mine --data-dir " +
+		t.TempDir() + hourly(t, "AAAUSDT", 100, 120, 108, 80, 50, 60, 54, 40)
 	document, _ := mustRunLine(t, line+" --own 2 --json")
 	wantFields(t, document, `{"own": 2, "windows": [{"trials": [{"in_sample": {"profit": 16}, "out_of_sample": {"profit": 8}},
 		{"in_sample": {"profit": -40}}, {"in_sample": {"profit": -40}}]}]}`)

@@ -47,7 +47,8 @@ func usedSignals(s *backtest.Signalled) string {
 func Starts(p *backtest.Portfolio) (sentences []string) {
 	for i := range p.Results {
 		if r := &p.Results[i]; r.Own != nil {
-			sentences = append(sentences, fmt.Sprintf("%s begins with own coins: %s at a cost of %s each.", r.Symbol, r.Own.Quantity, r.Own.Price))
+			const text = "%s begins with own coins: %s at a cost of %s each."
+			sentences = append(sentences, fmt.Sprintf(text, r.Symbol, r.Own.Quantity, r.Own.Price))
 		}
 	}
 	if !p.EarlierProfit.IsZero() {

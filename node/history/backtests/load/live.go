@@ -17,7 +17,8 @@ import (
 
 // live returns what compare.Run needs to repeat the live trading of the config's book in the period. The config must have
 // all parameters, and gets the own coins with which the positions begin. progress is that of Trades.
-func (s Source) live(ctx context.Context, db *storage.DB, config *backtest.Config, progress func(done float64)) ([]*strategy.Position, backtest.Trades, error) {
+func (s Source) live(ctx context.Context, db *storage.DB, config *backtest.Config,
+	progress func(done float64)) ([]*strategy.Position, backtest.Trades, error) {
 	positions, err := s.positions(ctx, db, config.Settings.Book)
 	if err != nil {
 		return nil, nil, err
