@@ -37,7 +37,7 @@ var signalMutants = mutanttest.Mutants{
 		`return r.Time < m.Time && !MUTANT ||`}},
 }
 
-// chartMutants are found with -chart. They violate follows-chart and stop-of-trade.
+// chartMutants are found with -chart. They violate follows-chart, stop-of-trade and the rules for deals.
 var chartMutants = mutanttest.Mutants{
 	"chart: the last arrival decides": {{"strategy/portfolio/link.go",
 		`	if len(ends) == 1 {
@@ -46,6 +46,11 @@ var chartMutants = mutanttest.Mutants{
 		return links[len(links)-1].To
 	}
 	if len(ends) == 1 {
+`}},
+	"chart: a late entry begins a deal": {{"strategy/gate/receive.go",
+		`	case r.sent != 0 && r.sent < s.member(r.symbol).Time:
+`,
+		`	case r.sent != 0 && r.sent < s.member(r.symbol).Time && !(MUTANT && enters):
 `}},
 	"chart: new trade keeps the old stop": {{"strategy/portfolio/link.go",
 		`	m, former := s.Members[symbol], s.replacedWeight(symbol, h.weight, books)
