@@ -141,3 +141,23 @@ func TestSignalledDealsNeedTheirVersion(t *testing.T) {
 		}
 	}
 }
+
+func TestRealMoneyRefusesAnEntryThatMayBeAPartialExit(t *testing.T) {
+	l := newGateLog(t)
+	account := replicated.Account{Exchange: "x", ID: "1", Money: strategy.RealMoney}
+	l.must(replicated.Command{Account: &replicated.AccountChange{Account: account}})
+	unlinked := l.signal("a", "A", "1")
+	unlinked.Signal.Unlinked = true
+	l.must(unlinked)
+	l.must(l.signal("b", "A", "1"))
+	l.wantFates("refused accepted")
+}
+
+func TestOnlyDCAWaitsForSignalsInPerpetuals(t *testing.T) {
+	for name, allowed := range map[string]bool{"dca": true, "dca-short": true, "trend": false} {
+		c := replicated.BasketChange{Symbols: []string{"BTCUSDT.P"}, OnSignal: new(true), Trading: []byte(`{"strategy":"` + name + `"}`)}
+		if _, err := c.Merge(replicated.NewBasket("deals")); (err == nil) != allowed {
+			t.Errorf("%s: %v", name, err)
+		}
+	}
+}
