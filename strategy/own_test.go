@@ -56,3 +56,16 @@ func TestOnlyALossFromBeforeTheHandoverIsExempt(t *testing.T) {
 		}
 	}
 }
+
+func TestPurchasePriceIncludesOwnCoins(t *testing.T) {
+	_, p := adoptTen(t, 130)
+	fill := exchange.Fill{Side: exchange.Buy, Quantity: decimal.New(10, 0), Price: decimal.New(100, 0), Time: exchange.Minute}
+	p.Apply(&fill, &ownSymbol)
+	order := strategy.Order{State: strategy.Closed, Leg: 1}
+	order.Side = exchange.Buy
+	order.ExecutedQuantity, order.QuoteQuantity = fill.Quantity, decimal.New(1000, 0)
+	p.Orders = append(p.Orders, order)
+	if buy, _ := p.FillPrices(); buy.String() != "115" {
+		t.Errorf("the purchase price is %s, want 115", buy)
+	}
+}

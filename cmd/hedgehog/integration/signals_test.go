@@ -128,7 +128,7 @@ func TestMessagesOfTheManualAreSignals(t *testing.T) {
 	filled := strings.NewReplacer("{{timenow}}", "2026-03-01T12:00:00Z", "{{ticker}}", "BTCUSDT", "{{strategy.market_position}}", "flat", `{{plot("Stop")}}`, "95000.5",
 		"{{strategy.prev_market_position}}", "long")
 	messages := messageLine.FindAllStringSubmatch(read(t, "docs/trading/webhooks.md")+read(t, "docs/reference/signals.md"), -1)
-	page := read(t, "node/web/src/portfolio/view.tsx")
+	page := read(t, "node/web/src/signals/alert.ts")
 	for _, m := range messages {
 		s, err := api.ReadSignal([]byte(filled.Replace(m[1])))
 		if err != nil {
