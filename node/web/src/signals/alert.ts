@@ -5,7 +5,8 @@ import type { SignalSecret } from "../api.gen";
 const opening = '"time": "{{timenow}}", "symbol": "{{ticker}}"';
 
 /** The message of a strategy's alert, which both enters and exits. */
-export const strategyMessage = `{${opening}, "position": "{{strategy.market_position}}", "prev_market_position": "{{strategy.prev_market_position}}"}`;
+export const strategyMessage =
+  '{"time": "{{timenow}}", "symbol": "{{ticker}}", "position": "{{strategy.market_position}}", "prev_market_position": "{{strategy.prev_market_position}}"}';
 
 /** Returns the message of an alert with one action. minProfit is a fraction. */
 export const actionMessage = (action: string, minProfit?: string) =>
