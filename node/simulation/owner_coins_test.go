@@ -88,7 +88,8 @@ func (d *dice) drawGift(s *ownStrategy, alone bool) action {
 	if s.base == "grid" { // its levels above the price have a part of the budget
 		plan.quantity = pick(d, 1.0, 1.5, 2.4)
 	}
-	if plan.recovers = !plan.tight && d.oneIn(3); plan.recovers { // their loss is well above strictLossLimit
+	plan.recovers = !plan.tight && d.oneIn(3)
+	if plan.recovers { // their loss is well above strictLossLimit
 		plan.quantity, plan.paid = 1.5, 1.8
 	}
 	meaning, start := d.drawHolding(s)
@@ -97,7 +98,8 @@ func (d *dice) drawGift(s *ownStrategy, alone bool) action {
 		routes:  giftRoutes,
 		wait:    pick[time.Duration](d, 0, 4, 20) * time.Second,
 		do: func(r *ownerRun) {
-			if r.faulty.Wait(); r.vacate(s) {
+			r.faulty.Wait()
+			if r.vacate(s) {
 				r.beginWith = func(c change) { r.give(s, c, plan) }
 				start(r)
 			}
@@ -155,10 +157,12 @@ func (r *ownerRun) give(s *ownStrategy, c change, plan giftPlan) {
 		defer r.countEveryLoss(s, &c)()
 	}
 	c.gift = r.newGift(b, plan.quantity, paid)
-	if c.gift.killed = plan.killed; plan.tight {
+	c.gift.killed = plan.killed
+	if plan.tight {
 		defer r.spendCash(m, max(0, c.budget-plan.quantity*cmp.Or(paid, price))+spareCash)()
 	}
-	if r.apply(s, c); !c.gift.accepted {
+	r.apply(s, c)
+	if !c.gift.accepted {
 		return
 	}
 	r.gift = c.gift
@@ -315,7 +319,8 @@ func (r *ownerRun) repeatGift() {
 		answer.Adopted = answer.Settings[0].Adopted
 	}
 	r.judge.observe(func() {
-		if r.judge.count(repeatedGift); answer.Adopted == nil || !answer.Adopted.Duplicate {
+		r.judge.count(repeatedGift)
+		if answer.Adopted == nil || !answer.Adopted.Duplicate {
 			r.judge.violate(givenAsAsked, "%s has not recognized the repeated request %s", g.book, g.requestID)
 		}
 	})

@@ -105,7 +105,8 @@ func (j *judge) giftAccepted(g *gift, lots map[int]float64) {
 			sum += quantity
 		}
 		j.w.checks(givenAsAsked)
-		if g.accepted = true; g.lacks || math.Abs(sum-g.quantity) > 1e-6 {
+		g.accepted = true
+		if g.lacks || math.Abs(sum-g.quantity) > 1e-6 {
 			j.violate(givenAsAsked, "%s has taken %v of %v coins, and the owner has had %.3f", g.book, sum, g.quantity, g.book.market.other)
 		}
 		j.bookGift(g, lots)
@@ -203,7 +204,8 @@ func (j *judge) mayFillAtHandover(b *ownBook, id trader.OrderID) bool {
 func (j *judge) endHandover(g *gift, tight bool) {
 	j.observe(func() {
 		b := g.book
-		if b.gift = nil; !tight {
+		b.gift = nil
+		if !tight {
 			return
 		}
 		j.count(tightGift)
@@ -222,7 +224,8 @@ func (j *judge) checkGiven(b *ownBook) {
 
 // exemptLoss is called after a lot has sold a quantity. A loss is from before the handover as far as the sold coins had it then.
 func (j *judge) exemptLoss(b *ownBook, l *lot, quantity float64) {
-	if b.soldBought = b.soldBought || l.bought > 0; l.gift == nil {
+	b.soldBought = b.soldBought || l.bought > 0
+	if l.gift == nil {
 		return
 	}
 	j.count(soldGift)

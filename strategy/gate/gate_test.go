@@ -386,7 +386,7 @@ func TestBadSignalsAreRefusedAndChangeNothing(t *testing.T) {
 	for want, bad := range map[string]option{
 		"no weight":            func(s *portfolio.Signal) { s.Weights["A"] = dec("0.5") },
 		"one symbol":           func(s *portfolio.Signal) { s.Whole = true },
-		"part":                 func(s *portfolio.Signal) { s.Symbol, s.Weights, s.Part = "A", nil, dec("0.5") },
+		"part":                 func(s *portfolio.Signal) { s.Symbol, s.Weights = "A", nil; s.Part = dec("0.5") },
 		"leave out own_stop":   func(s *portfolio.Signal) { s.Stop = dec("90") },
 		"leave out stop_loss":  func(s *portfolio.Signal) { s.Ignored = []string{"stop_loss"} },
 		"a minute ahead":       sentAt(61),

@@ -71,7 +71,8 @@ func (s *State) Receive(signal portfolio.Signal, a Arrival, b Basket) *portfolio
 		r.Weights = make(map[string]decimal.Decimal)
 	}
 	s.changed = append(s.changed, r)
-	if r.Reason = cmp.Or(a.Refusal, check(r)); r.Reason != "" {
+	r.Reason = cmp.Or(a.Refusal, check(r))
+	if r.Reason != "" {
 		return r
 	}
 	in := received{Record: r, symbol: r.Symbols()[0], sent: signal.Time, arrival: &a, basket: &b}

@@ -79,7 +79,8 @@ func (r *storyRun) handOver(start step) {
 		r.positions[p.Number] = roundTrip(p)
 	}
 	r.must(r.rules.Adopt(r.now, market.Price, &before, &r.state.Totals, &r.bySymbol, map[string]*risk.Asset{"USDT": &r.byAsset}))
-	if r.paid = coins.Price.InexactFloat64(); r.paid == 0 {
+	r.paid = coins.Price.InexactFloat64()
+	if r.paid == 0 {
 		r.paid = startPrice
 	}
 	r.deal.take(coins.Quantity.InexactFloat64(), r.paid)

@@ -104,7 +104,8 @@ func sendSignal(c *cli.Context) error {
 	if err != nil {
 		return command.UsageErrorf(c, "%v", err)
 	}
-	if s.MinProfit, err = requestedMinProfit(c, &s); err != nil {
+	s.MinProfit, err = requestedMinProfit(c, &s)
+	if err != nil {
 		return err
 	}
 	node, err := command.Client(c)

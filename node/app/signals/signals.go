@@ -110,7 +110,8 @@ func (sg *Signals) signal(ctx context.Context, name, source string, s api.Signal
 	}
 	c.Source = source
 	if symbol := cmp.Or(c.Symbols()...); c.MinProfit != nil && b.Gate != nil && mayExit(&b, c.Weights[symbol]) {
-		if c.Price, c.Fee, err = sg.quote(ctx, symbol); err != nil {
+		c.Price, c.Fee, err = sg.quote(ctx, symbol)
+		if err != nil {
 			return a, err
 		}
 	}
