@@ -64,19 +64,11 @@ func (r *run) handOver(ctx context.Context) error {
 	return r.startBook(ctx)
 }
 
-// EarlierProfit returns what own coins had gained before the handover, negative for a loss. own may be nil.
-func EarlierProfit(own *strategy.OwnCoins) decimal.Decimal {
-	if own == nil {
-		return decimal.Zero
-	}
-	return own.MarketPrice.Sub(own.Price).Mul(own.Quantity)
-}
-
 // adopt pays for own coins from the budget. The drawdown counts from their value at the handover.
 func (l *ledger) adopt(own *strategy.OwnCoins) {
 	l.cost = withPlaces(own.Cost(), valuePlaces)
 	l.cash, l.units = l.cash.Sub(l.cost), withPlaces(own.Quantity, l.places)
-	l.earlier = withPlaces(EarlierProfit(own), valuePlaces)
+	l.earlier = withPlaces(own.EarlierProfit(), valuePlaces)
 	l.drawdown = performance.NewDrawdown(l.initial())
 }
 

@@ -71,6 +71,8 @@ type Signalled struct {
 	Signals  int               `json:"signals"`
 	Deals    int               `json:"deals"` // entries that have begun a deal
 	Exits    int               `json:"exits"` // exits that have ended a deal, or an entry that waited
+	// Length of the candles, in minutes, at whose next open a signal acts. Missing on trades.
+	Minutes int `json:"minutes,omitempty"`
 	// The other signals by their reason, the most frequent first.
 	Unused []UnusedSignals `json:"unused"`
 }

@@ -47,7 +47,8 @@ func readAction(text string) (action, error) {
 	name := strings.ToLower(text)
 	switch _, known := actions[name]; {
 	case !known && tradingWord.MatchString(name):
-		return action{}, fmt.Errorf("action %.40q: want buy, sell, add, exit, enter_long, exit_long, enter_short or exit_short", text)
+		return action{}, fmt.Errorf("action %.40q: want buy, sell, add, exit, enter_long, exit_long, enter_short or exit_short; "+
+			`the first three also need the "position"`, text)
 	case !known && !exitWord.MatchString(name):
 		return action{}, nil
 	default:

@@ -85,7 +85,10 @@ func (s *Signal) readMinProfit(m *message) error {
 func ReadMinProfit(text string) (decimal.Decimal, error) {
 	profit, err := readWeight("", text)
 	if err != nil || !profit.Abs().LessThan(decimal.New(1, 0)) {
-		return profit, fmt.Errorf("%.40q: want a percentage between -100%% and 100%%, such as 1%%", text)
+		return profit, fmt.Errorf("%.40q: want a percentage between -100%% and 100%% with its sign, such as 1%%", text)
+	}
+	if !strings.Contains(text, "%") && !profit.Abs().LessThan(decimal.New(1, -1)) {
+		return profit, fmt.Errorf("%.40q would be %s: add the percent sign", text, human.Percent(profit))
 	}
 	return profit, nil
 }

@@ -23,6 +23,8 @@ type Claim struct {
 	Cost     decimal.Decimal `json:"cost"`
 	Missing  decimal.Decimal `json:"missing"`         // quantity that was bought too, but is not on the account
 	Canceled int             `json:"canceled_orders"` // number of open orders without a book that were cancelled
+	// Whether coins were released that you had given to a strategy after the backup. quantity lacks them.
+	Own bool `json:"own,omitempty"`
 	// The position in the book "manual". Missing if the coins were released, or if there were none.
 	Position *strategy.Position `json:"position,omitempty"`
 	// Whether the position is being sold, because trading is halted at the level that sells everything.

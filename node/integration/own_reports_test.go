@@ -150,3 +150,15 @@ func TestThePreviewOfAStopCountsFromTheCostOfOwnCoins(t *testing.T) {
 		}
 	})
 }
+
+// Otherwise, a comparison would have the coins before their weights, and sell them for the drift.
+func TestAPortfolioGetsItsWeightsWithItsOwnCoins(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		r := startWithOwnCoins(t, setup{nodes: 1, distance: tightDistance}, 5000)
+		r.send("POST /baskets/core/start", `{"weights":{"SOL":"0.5"},"trading":{"budget":"1000"},"own":{"SOL":{"quantity":"5"}}}`)
+		started := orFail(r.first().Signals(t.Context(), "core", 1))(t)[0].Received
+		if adopted := orFail(r.first().Positions(t.Context(), "SOLUSDT", false))(t)[0].Start; adopted != started {
+			t.Errorf("the coins came at %d, and the weights at %d", adopted, started)
+		}
+	})
+}

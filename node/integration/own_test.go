@@ -351,8 +351,9 @@ func TestPortfolioBuysOnlyWhatItsOwnCoinsLeaveOfTheBudget(t *testing.T) {
 	withOwnCoins(t, 500, func(r *tightRun) {
 		const start = `{"weights":{"SOL":"0.5","ETH":"0.5"},"trading":{"budget":"%s"},"own":{%s},"request_id":"%s"}`
 		p := &problemRun{faultyCluster: &faultyCluster{testCluster: r.testCluster}}
+		r.hold("LTC", "100", 15)
 		for own, want := range map[string]string{
-			`"BNB":{"quantity":"1"}`:                            "want an asset of --weights",
+			`"LTC":{"quantity":"1"}`:                            "want an asset of --weights",
 			`"SOL":{"quantity":"1"},"SOLUSDT":{"quantity":"1"}`: "each asset once",
 			`"SOL":{"quantity":"5"},"ETH":{"quantity":"5"}`:     "want --budget 1000 or more",
 		} {
@@ -365,6 +366,8 @@ func TestPortfolioBuysOnlyWhatItsOwnCoinsLeaveOfTheBudget(t *testing.T) {
 		r.send("POST /baskets/core/start", start, "800", own, "a")
 		time.Sleep(time.Minute)
 		wantTexts(r.t, string(p.request("POST /baskets/core/start", fmt.Sprintf(start, "800", own, "a"), http.StatusOK)), `"duplicate":true`)
+		const more = `{"trading":{"budget":"1000"},"own":{"SOL":{"quantity":"1"}}}`
+		wantTexts(r.t, string(p.request("POST /baskets/core/start", more, http.StatusConflict)), "takes no more coins")
 		time.Sleep(5 * time.Minute)
 		r.wantFills("SOL")
 		spent := r.traded("ETH", exchange.Buy, r.began)
@@ -502,7 +505,7 @@ func TestForecastNamesTheOwnCoins(t *testing.T) {
 		for request, want := range map[[2]string]string{
 			{"2", `"strategy":"manual","trailing_stop":"5%"`}: "SOLUSDT/manual: takes 2 SOL of yours; stop 95",
 			{"2@105", `"strategy":"manual","stop_loss":"5%"`}: "SOLUSDT/manual: takes 2 SOL of yours; at a price of 100, the stop may sell at once; stop 99.75",
-			{"10@105", ownDeal}: "SOLUSDT/dca: takes 10 SOL of yours; no stop; buy orders 0 → 2; sell orders 0 → 1",
+			{"10@105", ownDeal}: "SOLUSDT/dca: takes 10 SOL of yours; after a sale at a loss, it can spend up to 50.00 USDT more of your cash; no stop; buy orders 0 → 2; sell orders 0 → 1",
 		} {
 			start := r.ownRequest(request[0], request[1])
 			start.DryRun = true
@@ -515,5 +518,18 @@ func TestForecastNamesTheOwnCoins(t *testing.T) {
 		p := &problemRun{faultyCluster: &faultyCluster{testCluster: r.testCluster}}
 		wantTexts(r.t, string(p.request("POST /dry-run/baskets/core/start", start, http.StatusOK)),
 			"takes 5 SOL of yours; sells 3 SOL", `"risky":true`)
+	})
+}
+
+func TestHandoverIsNoDepositOrWithdrawal(t *testing.T) {
+	withOwnCoins(t, 5000, func(r *tightRun) {
+		r.trade("SOL", "dca", plainDeal) // so that both assets are compared
+		time.Sleep(15 * time.Second)
+		r.send("POST /reconcile", "")
+		r.handOver("3@110", `"strategy":"manual"`)
+		p := &problemRun{faultyCluster: &faultyCluster{testCluster: r.testCluster}}
+		if differences := strings.TrimSpace(string(p.request("POST /reconcile", "", http.StatusOK))); differences != "[]" {
+			r.t.Errorf("the differences are %s, want none", differences)
+		}
 	})
 }

@@ -274,7 +274,7 @@ func TestDealsOnSignals(t *testing.T) {
 			time.Sleep(2 * time.Second)
 			r.signal("exit_long", accepted)
 			r.wantFills(soon, "BUY 100, SELL 96")
-			r.signal("enter_long", accepted)
+			r.signal("enter_long", portfolio.Refused)
 			r.wantFills(time.Minute, "BUY 100, SELL 96")
 			r.wantAnswer("GET /baskets", `"present_budget":"970"`, "max_losses") // it falls in steps of 1 %
 		}},
@@ -296,6 +296,15 @@ func TestDealsOnSignals(t *testing.T) {
 				r.wantFills(soon, "BUY 95, SELL 100")
 				r.wantNoOrders()
 			}},
+		{"a grid's range lies around the price of its entry", "binance", `"strategy":"grid"`, func(r *signalledRun) {
+			r.price.Store(109)
+			time.Sleep(6 * time.Minute)
+			r.signal("enter_long", accepted)
+			time.Sleep(soon)
+			if open, _ := r.gridOrders(); len(open) != 5 || !slices.Contains(open, "BUY 98.1") {
+				r.t.Errorf("the orders are %q, want five down to 10 %% below 109", open)
+			}
+		}},
 		{"dca-short follows short signals", "futures", `"strategy":"dca-short"`, func(r *signalledRun) {
 			r.signal("enter_long", unchanged)
 			time.Sleep(time.Second)
@@ -350,6 +359,8 @@ func TestBadSignalsAndSettingsForDealsAreRefused(t *testing.T) {
 			{signals, r.message("enter_long", `"weight":0.5`), "no weight, part or price"},
 			{signals, r.message("enter_long", `"stop_loss":5`), "leave out stop_loss"},
 			{signals, r.message("exit_long", `"min_profit":1`), "such as 1%"},
+			{signals, r.message("exit_long", `"min_profit":0.5`), "would be 50 %: add the percent sign"},
+			{signals, r.message("buy"), "enter_long or exit_long"},
 			{signals, r.message("exit_long", `"min_profit":""`), "such as 1%"},
 			{signals, r.message("buy"), "do not say what to hold"},
 			{signals, `{"request_id":"x","symbol":"BTC","action":"enter_long"}`, "not among the basket's symbols"},
@@ -385,6 +396,36 @@ func TestOnSignalIsRefusedUntilTheClusterIsUpgraded(t *testing.T) {
 		all, _ := r.nodes["n1"].Baskets(t.Context())
 		if err == nil || !strings.Contains(err.Error(), "upgrade") || len(all) > 0 {
 			t.Errorf("%v, and the baskets %+v; want a refusal until the upgrade", err, all)
+		}
+	})
+}
+
+func TestExitAfterARestoreSellsADealThatTheBackupLacks(t *testing.T) {
+	withRestorable(t, func(r *restorable) {
+		r.call("POST /baskets/deals/start", `{"symbols":["LTCUSDT"],"on_signal":true,"trading":{"budget":"1000",`+oneSafetyOrder+`}}`, nil)
+		r.backUp()
+		r.call("POST /baskets/deals/signals", `{"request_id":"1","symbol":"LTC","action":"enter_long"}`, nil)
+		r.price("100")
+		r.wantHeld("4.995")
+		r.restore()
+		r.call("POST /baskets/deals/signals", `{"request_id":"2","symbol":"LTC","action":"exit_long"}`, nil)
+		r.settle()
+		r.price("100")
+		r.wantHeld("0")
+		if open := r.engine.OpenOrders("hedgehog", "LTCUSDT"); len(open) > 0 || !r.engine.Free("hedgehog", "LTC").IsZero() {
+			r.t.Errorf("the account has %s LTC and the orders %+v, want neither", r.engine.Free("hedgehog", "LTC"), open)
+		}
+	})
+}
+
+func TestStrategyWithItsOwnEntryWarnsThatASignalOnlyPermitsIt(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		r := startSignalled(t, "binance", 1, "")
+		for name, warns := range map[string]bool{"trend": true, "dca": false} {
+			body := `{"symbols":ALL,"on_signal":true,"trading":{"budget":"1000","strategy":"` + name + `"}}`
+			if got := strings.Join(r.send("POST /baskets/"+name+"/start", body), " "); strings.Contains(got, "only permits a deal") != warns {
+				t.Errorf("%s has the warnings %q", name, got)
+			}
 		}
 	})
 }

@@ -119,7 +119,7 @@ func (b *ownBook) followDeal(all []intent) {
 
 // beginDeal takes the order for a first purchase of dca.
 func (j *judge) beginDeal(b *ownBook, id trader.OrderID) {
-	if d := b.deal; d != nil && positionOf(d.first) == positionOf(id) && d.quantity > 0 {
+	if d := b.deal; d != nil && d.first.Prefix != "" && positionOf(d.first) == positionOf(id) && d.quantity > 0 {
 		return
 	}
 	m := b.market

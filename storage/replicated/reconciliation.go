@@ -51,3 +51,15 @@ func (r *Reconciliation) scope() Scope { return Scope{} }
 func (r *Reconciliation) apply(ctx context.Context, tx sqlite.Tx) (Result, error) {
 	return Result{Applied: 1}, putDocument(ctx, tx, reconciledDocument, r)
 }
+
+// correctReconciled adds amounts to the stored Reconciliation.Outside, so that the next one does not take them for transfers.
+func correctReconciled(ctx context.Context, tx sqlite.Tx, amounts map[string]decimal.Decimal) error {
+	r, exists, err := document[Reconciliation](ctx, tx, reconciledDocument)
+	if !exists {
+		return err
+	}
+	for asset, outside := range r.Outside {
+		r.Outside[asset] = outside.Add(amounts[asset])
+	}
+	return putDocument(ctx, tx, reconciledDocument, r)
+}

@@ -259,6 +259,39 @@ func TestRules(t *testing.T) {
 			"done outdated", wait},
 		{"an exit outdates the entry that it has overtaken", "dca", func(p *play) { p.exit("A", sentAt(0)); p.enter("A", sentAt(0)) },
 			"unchanged outdated", wait},
+		{"but not one that follows the exit of a deal that has ended by itself", "dca", func(p *play) {
+			p.deal("A")
+			p.sell("A")
+			p.at(60)
+			p.exit("A", sentAt(60))
+			p.enter("A", sentAt(60))
+			p.exit("A", sentAt(61))
+			p.enter("A", sentAt(61))
+			p.at(120)
+		}, "done unchanged accepted unchanged unchanged", entry},
+		{"an entry that a pause outlasts takes no place", "dca", func(p *play) {
+			p.basket.Books["A"] = strategy.BookState{LossPauseUntil: start + 301*exchange.Second}
+			p.basket.Books["B"] = strategy.BookState{PausedUntil: start + 300*exchange.Second}
+			p.wantReason(p.enter("A"), "paused")
+			p.enter("B")
+			p.enter("C")
+		}, "refused accepted accepted", wait},
+		{"a symbol outside a ranking is no fault", "dca", func(p *play) { p.basket.Ranked = true; p.enter("Z"); p.exit("Z") },
+			"unchanged unchanged", wait},
+		{"an exit waits for the deal that a restore finds", "dca", func(p *play) {
+			p.basket.Recovering = []string{"A"}
+			p.wantReason(p.exit("A", from("0.01")), "again in a minute")
+			p.exit("A")
+			p.at(70)
+			p.basket.Recovering = nil
+			p.step("A", func(s *strategy.Step) { s.NextNumber, s.Totals.Positions = 1, 1; filling(s) })
+		}, "refused accepted", exit},
+		{"and ends if there is none", "dca", func(p *play) {
+			p.basket.Recovering = []string{"A"}
+			p.exit("A")
+			p.basket.Recovering = nil
+			p.at(70)
+		}, "done", wait},
 		{"a short exit leaves a long deal", "dca", func(p *play) { p.deal("A"); p.exit("A", closing("short")) }, "done unchanged", wait},
 		{"a short entry closes a long deal", "dca", func(p *play) { p.deal("A"); p.send("A", "-1") }, "done accepted", exit},
 		{"dca-short takes short signals", "dca-short", func(p *play) {

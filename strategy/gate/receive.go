@@ -140,8 +140,11 @@ func (s *State) judge(r *received) (portfolio.Fate, string) {
 	resizes := r.Action == "" || enters && (r.Adds || r.Side == closing || r.From == own)
 	_, hasTraded := r.basket.Books[r.symbol]
 	isKnown := hasTraded || s.Members[r.symbol] != nil
+	isOutside := (enters || !isKnown) && !slices.Contains(r.basket.Members, r.symbol)
 	switch {
-	case (enters || !isKnown) && !slices.Contains(r.basket.Members, r.symbol):
+	case isOutside && r.basket.Ranked && len(r.basket.Members) > 0:
+		return portfolio.Unchanged, r.symbol + " is not among the basket's most active symbols"
+	case isOutside:
 		return portfolio.Refused, r.symbol + " is stopped, or not among the basket's symbols: see 'hedgehog basket'"
 	case resizes:
 		return portfolio.Unchanged, "the deal does not follow its sender's partial exits and additions"
@@ -171,7 +174,10 @@ func (s *State) enter(m *Member, r *received) (portfolio.Fate, string) {
 	if isCopy {
 		return portfolio.Unchanged, "it repeats the entry of a few seconds before"
 	}
-	m.Time = max(m.Time, r.Time)
+	m.Time, m.Holds = max(m.Time, r.Time), true
+	if book := r.basket.Books[r.symbol]; book.Totals.Positions == 0 && s.isOld(r.Record, max(book.PausedUntil, book.LossPauseUntil)) {
+		return portfolio.Refused, r.symbol + " is paused for longer than --max-delay lets an entry wait"
+	}
 	if reason := s.lacksPlace(r.symbol, r.basket); reason != "" {
 		m.Missed = r.Record
 		return portfolio.Unchanged, reason
@@ -203,7 +209,7 @@ func (s *State) lacksPlace(symbol string, b *Basket) string {
 		}
 	}
 	if taken >= b.Hold {
-		return fmt.Sprintf("the basket has all the deals that --hold %d allows", b.Hold)
+		return fmt.Sprintf("deals and waiting entries have all the places that --hold %d allows", b.Hold)
 	}
 	return ""
 }
@@ -219,7 +225,11 @@ func (s *State) takesPlace(symbol string, b *Basket) bool {
 
 func (s *State) exit(m *Member, r *received) (portfolio.Fate, string) {
 	totals := r.basket.Books[r.symbol].Totals
-	isOpen := totals.Positions > 0
+	recovers := slices.Contains(r.basket.Recovering, r.symbol)
+	if recovers && r.MinProfit != nil {
+		return portfolio.Refused, "min_profit needs the deal, which a restore has yet to find: send the exit again in a minute"
+	}
+	isOpen := totals.Positions > 0 || recovers
 	sells := isOpen && m.Exit == nil
 	if sells && slices.Contains(r.basket.Stopped, r.symbol) {
 		return portfolio.Refused, r.symbol + " was stopped, and keeps its deal: sell it with 'hedgehog position close'"
@@ -241,16 +251,20 @@ func (s *State) exit(m *Member, r *received) (portfolio.Fate, string) {
 func (s *State) close(m *Member, r *portfolio.Record, sent exchange.Micros, isOpen bool) (portfolio.Fate, string) {
 	sells := isOpen && m.Exit == nil
 	waits := m.Entry != nil || m.Lasts
+	closesEntry := m.Holds
 	m.Missed, m.Copies.Doubted = nil, nil
-	if !sells && !waits {
+	m.Time, m.Holds = max(m.Time, r.Time), false
+	if sells || waits || closesEntry {
+		m.Copies.Exited, m.Copies.To = sent, r.To
+	} else {
 		m.Time = max(m.Time, r.Time+1) // it may have overtaken an entry with the same time
+	}
+	if !sells && !waits {
 		if isOpen {
 			return portfolio.Unchanged, "the deal is being closed"
 		}
 		return portfolio.Unchanged, "there is no deal to close"
 	}
-	m.Time = max(m.Time, r.Time)
-	m.Copies.Exited, m.Copies.To = sent, r.To
 	m.Deal, m.Lasts = nil, false
 	s.end(&m.Entry, portfolio.Superseded, fmt.Sprint("by signal ", r.Number))
 	if !sells {

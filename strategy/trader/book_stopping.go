@@ -23,9 +23,8 @@ func (b *Book) awaitsLastPlan() bool {
 func (b *Book) prepareOff() {
 	open := b.ledger.positions.open
 	switch {
-	case len(open) == 0 && strategy.Is[strategy.Ranger](b.definition) && b.in.Memory != nil:
-		b.in.Memory = nil
-		b.ledger.saveState()
+	case len(open) == 0 && strategy.Is[strategy.Ranger](b.definition):
+		b.forgetRange()
 	case len(open) > 0 && b.in.Stopping && b.planner.complete():
 		for i := range b.plan.orders {
 			b.planner.oweSale(open[0], &b.plan.orders[i])

@@ -88,6 +88,8 @@ func writeClaim(w io.Writer, c *api.Claim) {
 	switch {
 	case c.Position != nil:
 		fmt.Fprintf(w, "%s: holds %s %s, bought for %s %s\n", command.PositionID(c.Position), c.Quantity, c.BaseAsset, c.Cost, c.QuoteAsset)
+	case c.Own:
+		_, _ = fmt.Fprintf(w, "%s: released what is left of the coins; to have them managed again, start a strategy with --own\n", c.Symbol)
 	case c.Quantity.IsZero():
 		fmt.Fprintf(w, "%s: no coins are left\n", c.Symbol)
 	default:

@@ -125,6 +125,9 @@ func (f *dealFile) parseTable(ctx context.Context, content []byte, opts dump.Opt
 	if err != nil {
 		return fmt.Errorf("%w; %s", err, wantDeals)
 	}
+	if len(rows) > 0 && rows[0].Time > rows[len(rows)-1].Time { // rows with the same time must keep their order in time
+		slices.Reverse(rows)
+	}
 	for _, row := range rows {
 		fields := map[string]string{"time": row.Time.Time().UTC().Format(time.RFC3339Nano)}
 		for name, value := range row.Values {
@@ -132,6 +135,12 @@ func (f *dealFile) parseTable(ctx context.Context, content []byte, opts dump.Opt
 				return fmt.Errorf("line %d: %.40q of %.40q: %w", row.Line, value, name, err)
 			}
 			fields[asField.Replace(strings.ToLower(name))] = value
+		}
+		if logged := fields["description"]; strings.HasPrefix(logged, "{") { // the log of TradingView's alerts has their messages
+			if err := f.add([]byte(logged)); err != nil {
+				return fmt.Errorf("line %d: %w", row.Line, err)
+			}
+			continue
 		}
 		if fields["symbol"]+fields["ticker"] == "" {
 			return fmt.Errorf("line %d has no symbol: %s", row.Line, wantDeals)

@@ -40,6 +40,8 @@ func TestSignalsBeginAndEndTheDealsOfABasket(t *testing.T) {
 	wantFields(t, document, `{"signalled": {"signals": 8, "deals": 2, "exits": 1}, "exits": [{"reason": "signal", "profit": 40}]}`)
 	full, _ := mustRunLine(t, line)
 	short := onTerminal(t, line)
+	wantPhrases(t, full, "signal delay up to 60 min")
+	wantPhrases(t, short, "up to 60 minutes late")
 	for _, reason := range []string{"an entry during a deal", "an entry while all slots were taken", "there is no deal to close",
 		"an exit below its min_profit", "after the last price"} {
 		wantPhrases(t, full, "signals 8 2 began a deal, 1 ended one", "unused signals 1 "+reason)
@@ -103,6 +105,11 @@ func TestEachFormOfAFileHasTheSameDeals(t *testing.T) {
 	for _, text := range []string{
 		"time,symbol,action\n2024-01-01 01:00,AAA,enter_long\n2024-01-01 03:00,AAA,exit_long\n",
 		"Time,Symbol,Action,Min Profit\n2024-01-01 01:00,AAA,enter_long,\n2024-01-01 02:00,AAA,exit,0.5%\n2024-01-01 03:00,AAA,exit,0.5%\n",
+		"time,symbol,action\n2024-01-01 03:00,AAA,exit\n2024-01-01 01:00,AAA,enter_long\n2024-01-01 01:00,AAA,exit\n" +
+			"2024-01-01 00:20,AAA,enter_long\n", // newest first
+		"Alert ID,Ticker,Name,Description,Time\n" +
+			`2,"BINANCE:AAAUSDT, 1h",,"{""time"": 1704078000, ""symbol"": ""AAAUSDT"", ""action"": ""exit_long""}",2024-01-01T03:00:00Z` + "\n" +
+			`1,"BINANCE:AAAUSDT, 1h",,"{""time"": 1704070800, ""symbol"": ""AAAUSDT"", ""action"": ""enter_long""}",2024-01-01T01:00:00Z`,
 		"Time;Ticker;Position\r\n1704070800;BINANCE:AAAUSDT;long\r\n1704078000;BINANCE:AAAUSDT;flat\r\n",
 		`[{"symbol": "AAA", "position": "flat", "time": 1704078000000}, {"symbol": "AAA", "position": "long", "time": 1704070800000}]`,
 		"\ufeff" + `

@@ -86,20 +86,17 @@ func writeNextSteps(w io.Writer, b *api.Basket) {
 // writeWebhook writes what an alert of TradingView needs. It leaves out the secret, since w may be a log.
 func writeWebhook(w io.Writer, b *api.Basket, s api.SignalSecret) {
 	const start = `{"time": "{{timenow}}", "symbol": "{{ticker}}", `
-	scheme, port := "http", 80
-	if s.TLS || s.Port == 0 {
-		scheme, port = "https", 443
-	}
-	_, _ = fmt.Fprintf(w, "\nwebhook URL, with your host and this secret:\n  %s://HOST/signals/%s/SECRET\n", scheme, b.Name)
+	_, _ = fmt.Fprintf(w, "\nwebhook URL, with your host and this secret:\n  https://HOST/signals/%s/SECRET\n", b.Name)
 	_, _ = fmt.Fprintf(w, "message that begins a deal:\n  %s\"action\": \"enter_%s\"}\n", start, direction(b))
 	_, _ = fmt.Fprintf(w, "message that closes it, also at a loss:\n  %s\"action\": \"exit_%s\"}\n", start, direction(b))
 	_, _ = fmt.Fprintf(w, "message of a chart's strategy, for both:\n  %s%s}\n", start,
 		`"position": "{{strategy.market_position}}", "prev_market_position": "{{strategy.prev_market_position}}"`)
-	switch s.Port {
-	case 0:
+	switch {
+	case s.Port == 0:
 		_, _ = fmt.Fprintln(w, "warning: this node has no port for webhooks: open one with 'hedgehog setup', or with --signal-http")
-	case port:
-	default:
-		_, _ = fmt.Fprintf(w, "TradingView sends this to port %d: forward that to the node's port %d\n", port, s.Port)
+	case !s.TLS:
+		_, _ = fmt.Fprintf(w, "that needs a proxy with a certificate, which passes port 443 on to the node's port %d\n", s.Port)
+	case s.Port != 443:
+		_, _ = fmt.Fprintf(w, "TradingView sends this to port 443: forward that to the node's port %d\n", s.Port)
 	}
 }

@@ -33,6 +33,9 @@ func signalled(s *backtest.Signalled) []Figure {
 		return nil
 	}
 	figures := []Figure{{"signals", strconv.Itoa(s.Signals), "", usedSignals(s)}}
+	if s.Minutes > 1 {
+		figures = append(figures, Figure{"signal delay", fmt.Sprint("up to ", s.Minutes, " min"), "", lateNote})
+	}
 	for _, u := range s.Unused {
 		figures = append(figures, Figure{"unused signals", strconv.Itoa(u.Signals), "", u.Reason})
 	}
@@ -42,6 +45,8 @@ func signalled(s *backtest.Signalled) []Figure {
 func usedSignals(s *backtest.Signalled) string {
 	return fmt.Sprintf("%d began a deal, %d ended one", s.Deals, s.Exits)
 }
+
+const lateNote = "a signal acts at the next candle's open"
 
 // Starts returns sentences about the own coins and the signals of a backtest, for a report without its figures.
 func Starts(p *backtest.Portfolio) (sentences []string) {
@@ -56,6 +61,9 @@ func Starts(p *backtest.Portfolio) (sentences []string) {
 	}
 	if s := p.Signalled; s != nil {
 		sentences = append(sentences, fmt.Sprintf("Of %s, %s.", human.Count(s.Signals, "signal"), usedSignals(s)))
+		if s.Minutes > 1 {
+			sentences = append(sentences, fmt.Sprintf("They are up to %d minutes late, since %s.", s.Minutes, lateNote))
+		}
 		for _, u := range s.Unused {
 			sentences = append(sentences, fmt.Sprintf("%d unused: %s.", u.Signals, u.Reason))
 		}

@@ -104,7 +104,7 @@ func (cs *Claims) claimHere(ctx context.Context, coins replicated.UnclaimedCoins
 	}
 	claim := api.Claim{
 		Symbol: coins.Symbol, BaseAsset: rules.BaseAsset, QuoteAsset: rules.QuoteAsset,
-		Quantity: left.Quantity, Cost: left.Cost, Missing: left.Missing, Canceled: left.Canceled,
+		Quantity: left.Quantity, Cost: left.Cost, Missing: left.Missing, Canceled: left.Canceled, Own: coins.Own.IsPositive(),
 	}
 	if adopt {
 		if err := cs.adopt(ctx, &claim, coins.Since); err != nil {

@@ -55,5 +55,5 @@ func (b *Basket) keptDeals(r *portfolio.Record) string {
 	if len(symbols) == 0 {
 		return ""
 	}
-	return " It has sold nothing of " + strings.Join(symbols, ", ") + "."
+	return " If it was an exit, note that the deal in " + strings.Join(symbols, ", ") + " is still open."
 }

@@ -6,7 +6,6 @@ import (
 	"maps"
 	"slices"
 
-	"hedgehog/data/backtest"
 	"hedgehog/exchange"
 	"hedgehog/exchange/decimal"
 	"hedgehog/exchange/human"
@@ -21,7 +20,7 @@ import (
 func handedOver(all []load.Handover, from, to exchange.Micros) (within []load.Handover, earlier decimal.Decimal) {
 	for _, h := range all {
 		if from <= h.Time && h.Time < to {
-			within, earlier = append(within, h), earlier.Add(backtest.EarlierProfit(&h.OwnCoins))
+			within, earlier = append(within, h), earlier.Add(h.EarlierProfit())
 		}
 	}
 	return within, earlier

@@ -19,6 +19,6 @@ test("TradingView needs https on port 443", () => {
 });
 
 test("a minimum profit of 0 is sent, since it rules out a loss", () => {
-  expect(JSON.parse(actionMessage("exit_long", "0")).min_profit).toBe(0);
+  expect(JSON.parse(actionMessage("exit_long", "0")).min_profit).toBe("0%");
   expect(JSON.parse(actionMessage("exit_long"))).not.toHaveProperty("min_profit");
 });

@@ -75,7 +75,7 @@ export const steps = [
         await button(dialog, "Close a deal").click();
         await field(dialog, "Minimum profit").fill("1.5");
         const exit = await message();
-        check(exit.action === "exit_long" && exit.min_profit === 0.015, JSON.stringify(exit));
+        check(exit.action === "exit_long" && exit.min_profit === "1.5%", JSON.stringify(exit));
         await inspect(page, "signal-exit");
         check(!/portfolio|weight/i.test(await dialog.textContent()), "it has the words of a portfolio");
         check(w.changed.filter(([, path]) => path.endsWith("/secret")).length === 1, "the secret was replaced");

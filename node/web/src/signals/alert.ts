@@ -8,9 +8,9 @@ const opening = '"time": "{{timenow}}", "symbol": "{{ticker}}"';
 export const strategyMessage =
   '{"time": "{{timenow}}", "symbol": "{{ticker}}", "position": "{{strategy.market_position}}", "prev_market_position": "{{strategy.prev_market_position}}"}';
 
-/** Returns the message of an alert with one action. minProfit is a fraction. */
+/** Returns the message of an alert with one action. minProfit is in percent. */
 export const actionMessage = (action: string, minProfit?: string) =>
-  `{${opening}, "action": "${action}"${minProfit === undefined ? "" : `, "min_profit": ${minProfit}`}}`;
+  `{${opening}, "action": "${action}"${minProfit === undefined ? "" : `, "min_profit": "${minProfit}%"`}}`;
 
 /**
  * Returns the origin for a public host name, or null if the text is none. It is always encrypted, since the URL has the secret.

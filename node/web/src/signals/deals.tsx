@@ -147,7 +147,7 @@ function Message({ direction }: { direction: string }) {
   const isWrong = least === null || Math.abs(Number(least ?? 0)) >= 1;
   const messages: Record<Purpose, string> = {
     entry: actionMessage(`enter_${direction}`),
-    exit: isWrong ? "" : actionMessage(`exit_${direction}`, least && trim(least)),
+    exit: isWrong ? "" : actionMessage(`exit_${direction}`, least && trim((Number(least) * 100).toFixed(8))),
     strategy: strategyMessage,
   };
   return (
