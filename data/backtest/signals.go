@@ -65,7 +65,7 @@ func (s *Signals) Digest() (string, error) {
 	return fmt.Sprintf("%x", sum.Sum(nil)), nil
 }
 
-// Signalled is what has become of the signals of a basket that waits for them.
+// Signalled counts the outcomes of the signals of a basket that waits for them.
 type Signalled struct {
 	MaxDelay strategy.Duration `json:"max_delay"` // how long an entry waits; 0: without limit
 	Signals  int               `json:"signals"`

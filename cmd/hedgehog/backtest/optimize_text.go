@@ -94,7 +94,7 @@ func (o *outcome) text(top int, zone *time.Location) func(io.Writer) {
 			command.Sentence(w, "basket: the symbols share the budget in %s", human.Count(o.hold, "slot"))
 		}
 		if o.OnSignal {
-			command.Sentence(w, "signals: they begin and end the deals; 'hedgehog backtest' shows what becomes of them")
+			command.Sentence(w, "signals: they begin and end the deals; 'hedgehog backtest' shows their effect")
 		}
 		if !o.Own.IsZero() {
 			command.Sentence(w, "own coins: each part begins with %s, at its first price", o.Own)
