@@ -53,7 +53,7 @@ func (r *DealReader) Read(body []byte) (PastDeal, error) {
 		}
 	}
 	s, err := ReadSignalIn(body, r.zone)
-	if err != nil {
+	if err = cmp.Or(err, s.CheckAsAlert()); err != nil {
 		return PastDeal{}, err
 	}
 	if s.Time.IsZero() {

@@ -55,7 +55,7 @@ type Signal struct {
 	// Price of a take-profit for the symbol's position, with the same rule.
 	Target decimal.Decimal `json:"own_target,omitzero" value:"number"`
 	// An exit sells a deal only if that earns at least this fraction of its cost, after fees and at the current price. Otherwise it changes
-	// nothing. It does not affect entries. From 0.1 on, write it as a percentage. Only for a basket with on_signal.
+	// nothing. It does not affect entries. Only for a basket with on_signal.
 	MinProfit *decimal.Decimal `json:"min_profit,omitempty" value:"fraction"`
 
 	ignored []string // see portfolio.Signal
@@ -67,6 +67,7 @@ type Signal struct {
 	hints   []action // what all fields say about the order
 
 	shortErr error // of the part or the prices beside the position short, which is an exit in a spot portfolio
+	alertErr error // see CheckAsAlert
 }
 
 // Long and Short are the positions that ReadSignal returns. flat becomes the weight 0.
@@ -296,8 +297,8 @@ func (s *Signal) setPosition(text string) error {
 	case position != "":
 		s.Position = position
 	case text == "":
-		return errors.New(`want a "weight", or the "position" long, flat or short: buy and sell do not say what to hold; ` +
-			`or send the "action" enter_long or exit_long`)
+		return errors.New(`want a "weight", the "position" long, flat or short, or the "action" enter_long or exit_long: ` +
+			`buy and sell do not say what to hold`)
 	default:
 		return fmt.Errorf("position %.40q: want long, flat or short", text)
 	}

@@ -73,25 +73,20 @@ func (s *Signal) readMinProfit(m *message) error {
 	if !m.MinProfit.present && !m.MinProfitCamel.present {
 		return nil
 	}
-	profit, err := ReadMinProfit(string(cmp.Or(m.MinProfit.text, m.MinProfitCamel.text)))
-	if err != nil {
-		return fmt.Errorf("min_profit %w", err)
+	text := string(cmp.Or(m.MinProfit.text, m.MinProfitCamel.text))
+	profit, err := readWeight("", text)
+	if err != nil || !profit.Abs().LessThan(decimal.New(1, 0)) {
+		return fmt.Errorf("min_profit %.40q: want a percentage between -100%% and 100%% with its sign, such as 1%%", text)
+	}
+	if !strings.Contains(text, "%") && !profit.Abs().LessThan(decimal.New(1, -1)) {
+		s.alertErr = fmt.Errorf("min_profit %.40q would be %s: add the percent sign", text, human.Percent(profit))
 	}
 	s.MinProfit = &profit
 	return nil
 }
 
-// ReadMinProfit reads Signal.MinProfit.
-func ReadMinProfit(text string) (decimal.Decimal, error) {
-	profit, err := readWeight("", text)
-	if err != nil || !profit.Abs().LessThan(decimal.New(1, 0)) {
-		return profit, fmt.Errorf("%.40q: want a percentage between -100%% and 100%% with its sign, such as 1%%", text)
-	}
-	if !strings.Contains(text, "%") && !profit.Abs().LessThan(decimal.New(1, -1)) {
-		return profit, fmt.Errorf("%.40q would be %s: add the percent sign", text, human.Percent(profit))
-	}
-	return profit, nil
-}
+// CheckAsAlert returns an error for a fraction that the author of an alert has likely meant as a percentage, as other bots read it.
+func (s *Signal) CheckAsAlert() error { return s.alertErr }
 
 func readOwnPrice(field string, text scalar) (decimal.Decimal, error) {
 	if text == "" {

@@ -43,14 +43,7 @@ type SignalSecret struct {
 
 // Signal sends a basket a signal. After an error, send the same again, to any node.
 func (c *Client) Signal(ctx context.Context, basket string, s Signal) (SignalAnswer, error) {
-	body := struct {
-		Signal
-		MinProfit string `json:"min_profit,omitempty"` // see ReadMinProfit
-	}{Signal: s}
-	if s.MinProfit != nil {
-		body.MinProfit = s.MinProfit.Shift(2).String() + "%"
-	}
-	return post[SignalAnswer](ctx, c, "/baskets/"+url.PathEscape(basket)+"/signals", body)
+	return post[SignalAnswer](ctx, c, "/baskets/"+url.PathEscape(basket)+"/signals", s)
 }
 
 // Signals returns at most limit of the latest signals of a basket, newest first.

@@ -112,6 +112,9 @@ func (p *signalPort) post(w http.ResponseWriter, r *http.Request, path string) e
 	}
 	defer connlimit.Busy(r.Context())()
 	s, err := readSignal(r)
+	if unclear := s.CheckAsAlert(); unclear != nil {
+		err = badRequest("%v", unclear)
+	}
 	if err != nil {
 		p.srv.app.Signals.RecordUnread(r.Context(), name, err)
 		return err

@@ -2,7 +2,9 @@ package integration_test
 
 import (
 	"encoding/json"
+	"errors"
 	"fmt"
+	"io"
 	"net/http"
 	"os"
 	"slices"
@@ -13,6 +15,7 @@ import (
 
 	"hedgehog/exchange"
 	"hedgehog/exchange/sim"
+	"hedgehog/node"
 	"hedgehog/node/api"
 	"hedgehog/strategy"
 	"hedgehog/strategy/portfolio"
@@ -236,6 +239,9 @@ func TestDealsOnSignals(t *testing.T) {
 			}
 			r.price.Store(102)
 			r.wantFills(soon, "BUY 100")
+			if a := r.signal("exit_long", unchanged, `"min_profit":"15%"`); !strings.Contains(a.Reason, "below min_profit 15 %") {
+				r.t.Errorf("reason %q, want the minimum of 15 %%", a.Reason)
+			}
 			r.signal("exit_long", accepted, `"min_profit":"1%"`)
 			r.wantFills(soon, "BUY 100, SELL 102")
 		}},
@@ -305,6 +311,18 @@ func TestDealsOnSignals(t *testing.T) {
 				r.t.Errorf("the orders are %q, want five down to 10 %% below 109", open)
 			}
 		}},
+		{"also if the entry follows an exit at once", "binance", `"strategy":"grid"`, func(r *signalledRun) {
+			r.signal("enter_long", accepted)
+			time.Sleep(soon)
+			r.price.Store(109)
+			time.Sleep(soon)
+			r.signal("exit_long", accepted)
+			r.signal("enter_long", accepted)
+			time.Sleep(soon)
+			if open, _ := r.gridOrders(); len(open) != 5 || !slices.Contains(open, "BUY 98.1") {
+				r.t.Errorf("the orders are %q, want five down to 10 %% below 109", open)
+			}
+		}},
 		{"dca-short follows short signals", "futures", `"strategy":"dca-short"`, func(r *signalledRun) {
 			r.signal("enter_long", unchanged)
 			time.Sleep(time.Second)
@@ -359,7 +377,6 @@ func TestBadSignalsAndSettingsForDealsAreRefused(t *testing.T) {
 			{signals, r.message("enter_long", `"weight":0.5`), "no weight, part or price"},
 			{signals, r.message("enter_long", `"stop_loss":5`), "leave out stop_loss"},
 			{signals, r.message("exit_long", `"min_profit":1`), "such as 1%"},
-			{signals, r.message("exit_long", `"min_profit":0.5`), "would be 50 %: add the percent sign"},
 			{signals, r.message("buy"), "enter_long or exit_long"},
 			{signals, r.message("exit_long", `"min_profit":""`), "such as 1%"},
 			{signals, r.message("buy"), "do not say what to hold"},
@@ -379,6 +396,46 @@ func TestBadSignalsAndSettingsForDealsAreRefused(t *testing.T) {
 		all, err := r.Baskets(t.Context())
 		if err != nil || all[0].Cash != nil || *all[0].MaxDelay != strategy.Minute {
 			t.Errorf("baskets %+v, %v; want deals with a delay of 1m, and no weights", all, err)
+		}
+	})
+}
+
+func TestRankedBasketRefusesANameThatIsNoMarket(t *testing.T) {
+	n := stoppedBasket(t)
+	if _, err := n.StartBasket(t.Context(), "top", api.BasketChange{OnSignal: new(true)}); err != nil {
+		t.Fatal(err)
+	}
+	for symbol, isMarket := range map[string]bool{"BTC": true, "ETHUSDT": true, "BTCUSDT.P": true, "BTCC": false} {
+		_, err := n.Signal(t.Context(), "top", api.Signal{RequestID: symbol, Symbol: symbol, Position: "flat"})
+		if isMarket && err != nil || !isMarket && !strings.Contains(fmt.Sprint(err), "is no market in USDT") {
+			t.Errorf("%s: %v", symbol, err)
+		}
+	}
+}
+
+func TestAlertNeedsThePercentSignForALargeMinimumProfit(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		m := newActiveExchange(t, "BTCUSDT")
+		n := startNode(t, func(c *node.Config) { c.Exchange, c.SignalHTTP = m.url, "127.0.0.1:0" })
+		change := api.BasketChange{Symbols: []string{"BTC"}, OnSignal: new(true), Trading: []byte(`{"strategy":"dca","budget":"1000"}`)}
+		if _, err := n.StartBasket(t.Context(), "deals", change); err != nil {
+			t.Fatal(err)
+		}
+		made, err := n.NewSecret(t.Context(), "deals")
+		if err != nil {
+			t.Fatal(err)
+		}
+		for profit, want := range map[string]string{"0.5": "would be 50 %: add the percent sign", "50%": "unchanged", "0.05": "unchanged"} {
+			message := fmt.Sprintf(`{"request_id":"%d","symbol":"BTC","action":"exit","min_profit":%q}`, len(profit), profit)
+			url := fmt.Sprintf("http://127.0.0.1:%d/signals/deals/%s", made.Port, made.Secret)
+			answer, err := httpClient(t).Post(url, "text/plain", strings.NewReader(message))
+			if err != nil {
+				t.Fatal(err)
+			}
+			text, err := io.ReadAll(answer.Body)
+			if err = errors.Join(err, answer.Body.Close()); err != nil || !strings.Contains(string(text), want) {
+				t.Errorf("%s: %s, %v; want %q", profit, text, err, want)
+			}
 		}
 	})
 }
@@ -414,6 +471,24 @@ func TestExitAfterARestoreSellsADealThatTheBackupLacks(t *testing.T) {
 		r.wantHeld("0")
 		if open := r.engine.OpenOrders("hedgehog", "LTCUSDT"); len(open) > 0 || !r.engine.Free("hedgehog", "LTC").IsZero() {
 			r.t.Errorf("the account has %s LTC and the orders %+v, want neither", r.engine.Free("hedgehog", "LTC"), open)
+		}
+	})
+}
+
+func TestEntryCountsOnceARestoreHasFoundNoDeal(t *testing.T) {
+	withRestorable(t, func(r *restorable) {
+		r.call("POST /baskets/deals/start", `{"symbols":["LTCUSDT"],"on_signal":true,"trading":{"budget":"1000",`+oneSafetyOrder+`}}`, nil)
+		for _, action := range []string{"enter_long", "exit_long"} {
+			r.call("POST /baskets/deals/signals", `{"request_id":"`+action+`","symbol":"LTC","action":"`+action+`"}`, nil)
+			r.price("100")
+		}
+		r.backUp()
+		r.restore()
+		r.settle()
+		r.call("POST /baskets/deals/signals", `{"request_id":"3","symbol":"LTC","action":"enter_long"}`, nil)
+		r.price("100")
+		if open := r.engine.OpenOrders("hedgehog", "LTCUSDT"); len(open) != 2 {
+			r.t.Errorf("the orders are %+v, want the safety order and the take-profit of a new deal", open)
 		}
 	})
 }

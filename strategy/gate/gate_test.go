@@ -292,6 +292,11 @@ func TestRules(t *testing.T) {
 			p.basket.Recovering = nil
 			p.at(70)
 		}, "done", wait},
+		{"an entry is refused until a restore has found the deals", "dca", func(p *play) {
+			p.basket.Recovering = []string{"A"}
+			p.wantReason(p.enter("A"), "again in a minute")
+			p.enter("B")
+		}, "refused accepted", wait},
 		{"a short exit leaves a long deal", "dca", func(p *play) { p.deal("A"); p.exit("A", closing("short")) }, "done unchanged", wait},
 		{"a short entry closes a long deal", "dca", func(p *play) { p.deal("A"); p.send("A", "-1") }, "done accepted", exit},
 		{"dca-short takes short signals", "dca-short", func(p *play) {
@@ -394,6 +399,12 @@ func TestRules(t *testing.T) {
 			p.sell("A")
 			p.wantOpening("A", true)
 		}, "done", entry},
+		{"a grid without a fill keeps its entry through a restore", "grid", func(p *play) {
+			p.enter("A")
+			p.wantOpening("A", true)
+			p.state.Forget("restored")
+			p.store()
+		}, "accepted", entry},
 		{"an exit ends a grid without orders", "grid", func(p *play) { p.deal("A"); p.sell("A"); p.exit("A") }, "done done", wait},
 		{"so does another strategy", "grid", func(p *play) { p.deal("A"); p.sell("A"); p.basket.Lasting = false; p.at(1) }, "done", wait},
 		{"so does a stop-loss", "grid", func(p *play) { p.deal("A"); p.step("A", selling(p.now, strategy.ExitStopLoss)) }, "done", wait},

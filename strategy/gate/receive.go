@@ -169,6 +169,8 @@ func (s *State) enter(m *Member, r *received) (portfolio.Fate, string) {
 		return portfolio.Refused, r.arrival.EntryRefusal
 	case s.isOld(r.Record, r.Received):
 		return portfolio.Refused, fmt.Sprintf("it is older than --max-delay %s", s.MaxDelay)
+	case slices.Contains(r.basket.Recovering, r.symbol):
+		return portfolio.Refused, "a restore has yet to find out whether " + r.symbol + " has a deal: send the entry again in a minute"
 	}
 	isCopy := m.Copies.takeEntry(r)
 	if isCopy {

@@ -112,7 +112,24 @@ func (f *dealFile) parse(ctx context.Context, content []byte, opts dump.Options)
 	if err == nil && len(f.signals) == 0 {
 		return errors.New("the file has no signals: " + wantDeals)
 	}
+	if isNewestFirst(f.signals) { // signals with the same time must keep their order in time
+		slices.Reverse(f.signals)
+	}
 	return err
+}
+
+// isNewestFirst reports whether the times of some symbol fall, and those of none rise.
+func isNewestFirst(signals []backtest.PastSignal) (falls bool) {
+	latest := make(map[string]exchange.Micros)
+	for _, s := range signals {
+		symbol := cmp.Or(s.Signal.Symbols()...)
+		if before, known := latest[symbol]; known && s.Received > before {
+			return false
+		}
+		falls = falls || s.Received < latest[symbol]
+		latest[symbol] = s.Received
+	}
+	return falls
 }
 
 const wantDeals = "want a JSON message in each line, or CSV with the header time,symbol,action"
@@ -125,9 +142,6 @@ func (f *dealFile) parseTable(ctx context.Context, content []byte, opts dump.Opt
 	if err != nil {
 		return fmt.Errorf("%w; %s", err, wantDeals)
 	}
-	if len(rows) > 0 && rows[0].Time > rows[len(rows)-1].Time { // rows with the same time must keep their order in time
-		slices.Reverse(rows)
-	}
 	for _, row := range rows {
 		fields := map[string]string{"time": row.Time.Time().UTC().Format(time.RFC3339Nano)}
 		for name, value := range row.Values {
@@ -136,16 +150,16 @@ func (f *dealFile) parseTable(ctx context.Context, content []byte, opts dump.Opt
 			}
 			fields[asField.Replace(strings.ToLower(name))] = value
 		}
-		if logged := fields["description"]; strings.HasPrefix(logged, "{") { // the log of TradingView's alerts has their messages
-			if err := f.add([]byte(logged)); err != nil {
-				return fmt.Errorf("line %d: %w", row.Line, err)
-			}
+		message := []byte(fields["description"]) // the log of TradingView's alerts has their messages
+		switch _, isLog := fields["alert_id"]; {
+		case bytes.HasPrefix(message, []byte("{")):
+		case isLog: // an alert for its owner, such as that a price has crossed a line
 			continue
-		}
-		if fields["symbol"]+fields["ticker"] == "" {
+		case fields["symbol"]+fields["ticker"] == "":
 			return fmt.Errorf("line %d has no symbol: %s", row.Line, wantDeals)
+		default:
+			message, _ = json.Marshal(fields) // strings cannot fail
 		}
-		message, _ := json.Marshal(fields) // strings cannot fail
 		if err := f.add(message); err != nil {
 			return fmt.Errorf("line %d: %w", row.Line, err)
 		}

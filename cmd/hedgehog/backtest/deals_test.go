@@ -108,6 +108,7 @@ func TestEachFormOfAFileHasTheSameDeals(t *testing.T) {
 		"time,symbol,action\n2024-01-01 03:00,AAA,exit\n2024-01-01 01:00,AAA,enter_long\n2024-01-01 01:00,AAA,exit\n" +
 			"2024-01-01 00:20,AAA,enter_long\n", // newest first
 		"Alert ID,Ticker,Name,Description,Time\n" +
+			`3,"BINANCE:AAAUSDT, 1h",,AAAUSDT Crossing 104,2024-01-01T03:00:00Z` + "\n" +
 			`2,"BINANCE:AAAUSDT, 1h",,"{""time"": 1704078000, ""symbol"": ""AAAUSDT"", ""action"": ""exit_long""}",2024-01-01T03:00:00Z` + "\n" +
 			`1,"BINANCE:AAAUSDT, 1h",,"{""time"": 1704070800, ""symbol"": ""AAAUSDT"", ""action"": ""enter_long""}",2024-01-01T01:00:00Z`,
 		"Time;Ticker;Position\r\n1704070800;BINANCE:AAAUSDT;long\r\n1704078000;BINANCE:AAAUSDT;flat\r\n",
@@ -123,6 +124,18 @@ func TestEachFormOfAFileHasTheSameDeals(t *testing.T) {
 	}
 }
 
+func TestSignalsWithTheSameTimeKeepTheirOrder(t *testing.T) {
+	line := "backtest --symbols AAA,BBB --hold 2 --budget 2000" + patientDCA +
+		hourly(t, "AAAUSDT", 100, 100, 100, 104, 104) + hourly(t, "BBBUSDT", 50, 50, 50, 50, 50)
+	const want = `^01:00 BUY 5 at 100 A, 03:00 SELL 5 at 104 A, 03:00 BUY [\d.]+ at 104 A$`
+	bySymbol := "time,symbol,action\n2024-01-01 01:00,AAA,enter_long\n2024-01-01 03:00,AAA,exit\n2024-01-01 03:00,AAA,enter_long\n" +
+		"2024-01-01 00:30,BBB,exit\n"
+	_, fills := withFills(t, line+" --signals "+tempFile(t, "alerts", bySymbol))
+	wantMatches(t, fills, want)
+	_, fills = withFills(t, line+alerts(t, "03:00 AAA enter_long", "03:00 AAA exit", "01:00 AAA enter_long"))
+	wantMatches(t, fills, want)
+}
+
 func TestSignalsThatABacktestRefuses(t *testing.T) {
 	line := "backtest AAAUSDT --strategy dca" + hourly(t, "AAAUSDT", 100, 100)
 	const first = `{"time": "2024-01-01T01:00:00Z", "symbol": "AAA", "action": "enter_long", "request_id": "a"}` + "\n"
@@ -136,6 +149,7 @@ func TestSignalsThatABacktestRefuses(t *testing.T) {
 		first + strings.Replace(first, "}", "} x", 1):               "line 2: invalid character",
 		first + `{"request_id": "b", "symbol": "AAA", "weight": 1}`: `line 2: a past signal needs a "time"`,
 		`{"time": 1704070800, "symbol": "AAA", "weight": 0.5}`:      "line 1: the strategy sizes and manages its deals",
+		"time,symbol,action,min_profit\n2024-01-01,AAA,exit,0.5\n":  "would be 50 %: add the percent sign",
 		"time,AAA\n2024-01-01,1\n":                                  "line 2 has no symbol",
 	} {
 		wantRefusal(t, line+" --signals "+tempFile(t, "alerts", text), want)

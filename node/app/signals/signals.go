@@ -109,13 +109,23 @@ func (sg *Signals) signal(ctx context.Context, name, source string, s api.Signal
 		return a, service.Invalid("%v", err)
 	}
 	c.Source = source
-	if symbol := cmp.Or(c.Symbols()...); c.MinProfit != nil && b.Gate != nil && mayExit(&b, c.Weights[symbol]) {
+	symbol := cmp.Or(c.Symbols()...)
+	if b.Gate != nil && b.Ranks() && !isMarket(names, symbol) {
+		c.Refusal = fmt.Sprintf("%s is no market in %s at the exchange: send an asset such as BTC", symbol, b.Quote)
+	}
+	if c.MinProfit != nil && b.Gate != nil && mayExit(&b, c.Weights[symbol]) {
 		c.Price, c.Fee, err = sg.quote(ctx, symbol)
 		if err != nil {
 			return a, err
 		}
 	}
 	return sg.store(ctx, &c)
+}
+
+// isMarket reports whether a ranking can ever choose a symbol.
+func isMarket(names api.Names, symbol string) bool {
+	_, quote, _ := exchange.SplitSymbol(symbol)
+	return quote == names.Quote && names.Exists(symbol)
 }
 
 // mayExit reports whether a signal with a weight can end a deal of a basket.
