@@ -180,15 +180,16 @@ func TestLinksReachDifferentNodesOfBasketsThatWaitForSignals(t *testing.T) {
 	const buys100 = `{"strategy":"dca","budget":"200","params":{"safety_orders":"1"}}`
 	change := api.BasketChange{OnSignal: new(true), Trading: []byte(buys100)}
 	playRuns(t, change, func(run portfoliotest.Run, _ string, got int) bool {
-		// The manual's rules, for signals with one time: an exit that finds no deal outdates the entry, and an entry during a deal is lost.
-		hasDeal, outdated := run.Before == 1 && !run.Stopped, false
+		// The manual's rules, for signals with one time: an exit that follows no entry outdates the entry, and one during a deal is lost.
+		hasDeal, entered, outdated := run.Before == 1 && !run.Stopped, run.Before == 1, false
 		for _, o := range run.Arrivals {
 			switch isShortExit := o.From == -1 && o.To == 0; {
 			case o.From == o.To, isShortExit:
 			case o.To == 1:
-				hasDeal = hasDeal || !outdated
+				hasDeal, entered = hasDeal || !outdated, !outdated
 			default:
-				hasDeal, outdated = false, outdated || !hasDeal
+				outdated = outdated || !entered
+				hasDeal, entered = false, false
 			}
 		}
 		return (got == 1) == hasDeal && got >= 0 && got <= max(run.Want, 0)
