@@ -56,7 +56,6 @@ export const steps = [
           w.dryRun = () => forecast(looser);
         },
         async (page, w) => {
-          await page.clock.install();
           await changeBudget(page);
           await page.clock.pauseAt(Date.now() + 1000);
           await button(page, "Save 1 change").click();
@@ -74,7 +73,7 @@ export const steps = [
           await page.clock.fastForward("00:20");
           await shown(page).waitFor({ state: "detached" });
         },
-        { at },
+        { at, clock: true },
       ),
   ],
   [
@@ -171,7 +170,6 @@ export const steps = [
       within(
         () => {},
         async (page, w) => {
-          await page.clock.install();
           const save = async (answer) => {
             w.changes = () => [200, answer];
             await changeBudget(page);
@@ -187,7 +185,7 @@ export const steps = [
           await page.getByRole("button", { name: "Dismiss the warnings" }).click();
           await shown(page).waitFor({ state: "detached" });
         },
-        { at },
+        { at, clock: true },
       ),
   ],
 ];

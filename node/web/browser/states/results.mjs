@@ -158,15 +158,13 @@ export const steps = [
           w.session.role = "read";
         },
         async (page, w) => {
-          await page.clock.install();
-          await page.reload();
           const drawdown = (amount) => page.getByRole("row", { name: `Max drawdown ${amount}` });
           await drawdown("30.00").waitFor();
           w.results.live.max_drawdown = "45";
           await page.clock.fastForward("01:00");
           await drawdown("45.00").waitFor();
         },
-        { at },
+        { at, clock: true },
       ),
   ],
   [

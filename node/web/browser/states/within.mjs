@@ -8,13 +8,15 @@ export const browser = await launch();
 
 /**
  * Opens the page with a fake node, whose data change has modified. Then it calls go, and checks that the
- * browser has reported no problems.
+ * browser has reported no problems. With the option clock, go can use page.clock. It is installed before the page
+ * loads, because it cannot cancel an earlier frame, which would then paint a chart that has been removed.
  */
 export async function within(change, go, options = {}) {
   const w = world();
   change(w);
   const { page, context, problems } = await open(browser, { url, ...options });
   await play(page, w);
+  if (options.clock) await page.clock.install();
   // A real node sends a beat every second.
   const beat = setInterval(
     () => w.live && w.sockets.length > 0 && !w.silent && say(w, { kind: "beat", time_us: 0 }),
