@@ -31,6 +31,14 @@ type Ranger interface {
 	Range(s *exchange.Symbol, p Params) RangeFunc
 }
 
+// Scaler is a Ranger whose one position in a perpetual grows and shrinks with the price, always in the same direction. Its book needs a
+// stop price.
+type Scaler interface {
+	Ranger
+	// CheckExits returns an error if the stop price, the other exits or the leverage do not suit the parameters. p has all of them.
+	CheckExits(symbol *exchange.Symbol, s *Settings, p Params) error
+}
+
 // Rebuyer is a Strategy whose Wake.Below and Wake.Above serve only further purchases, so that a book without money can ignore them.
 type Rebuyer interface {
 	Strategy
@@ -67,6 +75,15 @@ func Is[T Strategy](d *Definition) bool {
 
 // IsShort reports whether the strategy is a ShortSeller.
 func (d *Definition) IsShort() bool { return Is[ShortSeller](d) }
+
+// Direction returns the direction for which the prices that end a book are meant.
+func (d *Definition) Direction() Terms { return Terms{Short: d.IsShort()} }
+
+// Scales reports whether the strategy is a Scaler.
+func (d *Definition) Scales() bool { return Is[Scaler](d) }
+
+// NeedsPerpetual reports whether the strategy cannot trade a spot symbol.
+func (d *Definition) NeedsPerpetual() bool { return d.IsShort() || d.Scales() }
 
 // TakesRequests reports whether the strategy is a Requester.
 func (d *Definition) TakesRequests() bool { return Is[Requester](d) }
