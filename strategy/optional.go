@@ -37,6 +37,8 @@ type Scaler interface {
 	Ranger
 	// CheckExits returns an error if the stop price, the other exits or the leverage do not suit the parameters. p has all of them.
 	CheckExits(symbol *exchange.Symbol, s *Settings, p Params) error
+	// Unrealized returns the profit at a price of the lots that a position holds, each against its own purchase. memory may be nil.
+	Unrealized(p *Position, memory any, price decimal.Decimal) decimal.Decimal
 }
 
 // Rebuyer is a Strategy whose Wake.Below and Wake.Above serve only further purchases, so that a book without money can ignore them.

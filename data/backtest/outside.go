@@ -18,6 +18,14 @@ type outside struct {
 	below, above exchange.Micros
 }
 
+// watchRange prepares sampleRange for the settings.
+func (r *run) watchRange() {
+	c := &r.config
+	if ranger, ok := c.Definition.Prototype.(strategy.Ranger); ok && !c.NoCurve {
+		r.outside.rangeOf = ranger.Range(&c.Symbol, c.Settings.Params)
+	}
+}
+
 // sampleRange counts the time since the latest sample for the last price of the curve's open point.
 func (r *run) sampleRange(now exchange.Micros) {
 	o := &r.outside

@@ -82,7 +82,7 @@ func New(config Config, markets []Market, windows []Window, store Store) (*Study
 		s.in, s.out = append(s.in, newPart(markets, w.From, w.Split, memory)), append(s.out, newPart(markets, w.Split, w.To, memory))
 		s.searches = append(s.searches, config.search())
 	}
-	if err := s.checkOwn(s.config.Backtest.Settings); err != nil {
+	if err := s.checkStarts(s.config.Backtest.Settings); err != nil {
 		return nil, fmt.Errorf("optimize: %w", err)
 	}
 	perWindow, _ := config.trialsPerWindow()
@@ -105,16 +105,24 @@ func (s *Study) validate(settings strategy.Settings) error {
 	return nil
 }
 
-// checkOwn returns an error if the strategy cannot begin one of the parts with its own coins.
-func (s *Study) checkOwn(settings strategy.Settings) error {
-	if s.config.Backtest.Own == nil {
+// checkStarts returns an error if the strategy cannot begin one of the parts: with its own coins, or as a grid on a perpetual.
+func (s *Study) checkStarts(settings strategy.Settings) (err error) {
+	base := &s.config.Backtest
+	if base.Own == nil && !base.Definition.Scales() {
 		return nil
 	}
-	c := s.markets[0].backtest(s.config.Backtest)
-	c.Settings = settings
 	for _, p := range slices.Concat(s.in, s.out) {
-		if _, err := c.Adoption(p.periods[0].FirstPrice().Decimal()); err != nil {
-			return err
+		for i, period := range p.periods {
+			c := s.markets[i].backtest(*base)
+			c.Settings = settings
+			if price := period.FirstPrice().Decimal(); c.Own != nil {
+				_, err = c.Adoption(price)
+			} else {
+				_, err = c.SettingsAt(price)
+			}
+			if err != nil {
+				return err
+			}
 		}
 	}
 	return nil
@@ -168,7 +176,7 @@ func (s *Study) propose(trials *[]Trial) []proposal {
 			var err error
 			p.settings, err = s.config.Backtest.Definition.WithExits(p.settings)
 			if err == nil {
-				err = cmp.Or(s.validate(p.settings), s.checkOwn(p.settings))
+				err = cmp.Or(s.validate(p.settings), s.checkStarts(p.settings))
 			}
 			if err != nil {
 				p.invalid = true

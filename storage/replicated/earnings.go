@@ -3,6 +3,7 @@ package replicated
 import (
 	"context"
 	"database/sql/driver"
+	"encoding/json"
 	"fmt"
 	"slices"
 
@@ -31,6 +32,7 @@ type Statement struct {
 	Earnings
 	Totals    strategy.Totals
 	Positions []*strategy.Position // the open ones
+	Memory    json.RawMessage      // see strategy.BookState
 }
 
 // Earnings returns the profit of each book of symbol that has had a position, or of all symbols if symbol is empty,
@@ -94,6 +96,7 @@ func readStatements(ctx context.Context, q sqlite.Querier, symbol string) (all [
 			return fmt.Errorf("state of book %s of %s: %w", s.Book, s.Symbol, err)
 		}
 		s.Open, s.Finished, s.Won, s.Totals = len(s.Positions), s.Deleted+stored.finished, stored.won, book.Totals
+		s.Memory = book.Memory
 		s.Profit, s.Commission = s.Profit.Add(stored.profit), stored.commission
 		all = append(all, s)
 		return nil

@@ -34,7 +34,7 @@ func TestAdditionsAreWhatThePreviousReleaseLacks(t *testing.T) {
 		for _, name := range all {
 			known := slices.Contains(strings.Fields(knownToOldest[owner]), name)
 			added := slices.ContainsFunc(strategy.Additions, func(a strategy.Addition) bool {
-				return a.Strategy == owner && a.Name == name && a.Above.IsZero()
+				return a.Strategy == owner && (a.Name == name || a.Name == "") && a.Above.IsZero()
 			})
 			if known == added {
 				t.Errorf("%s %s: known to the previous release: %t, and in strategy.Additions: %t", owner, name, known, added)
@@ -42,7 +42,7 @@ func TestAdditionsAreWhatThePreviousReleaseLacks(t *testing.T) {
 		}
 	}
 	for _, a := range strategy.Additions {
-		if !slices.Contains(names[a.Strategy], a.Name) {
+		if isStrategy := a.Name == "" && len(names[a.Strategy]) > 0; !isStrategy && !slices.Contains(names[a.Strategy], a.Name) {
 			t.Errorf("the addition %s %s does not exist", a.Strategy, a.Name)
 		}
 		if definition, err := builtin.Find(a.Strategy); err == nil && !definition.Initial(nil)[a.Name].IsZero() {

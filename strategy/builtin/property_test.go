@@ -21,7 +21,7 @@ func TestAnyPositions(t *testing.T) {
 		t.Run(d.Name, func(t *testing.T) {
 			rapid.Check(t, func(t *rapid.T) {
 				m := strategytest.Market("0.5")
-				if d.IsShort() {
+				if d.NeedsPerpetual() {
 					m.Symbol.Name += exchange.PerpetualSuffix
 				}
 				s, err := strategytest.TryNew(d, m)

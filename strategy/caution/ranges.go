@@ -5,6 +5,7 @@ import (
 
 	"hedgehog/exchange/decimal"
 	"hedgehog/strategy"
+	"hedgehog/strategy/builtin"
 	"hedgehog/strategy/builtin/grid"
 )
 
@@ -18,7 +19,7 @@ func BuysAbove(b *strategy.Settings) bool {
 
 // givenRange returns the range that the user has given a grid, or the zero value.
 func givenRange(b *strategy.Settings) strategy.Range {
-	if b.Strategy != grid.Definition.Name {
+	if b.Strategy != grid.Definition.Name && !builtin.Scales(b) {
 		return strategy.Range{}
 	}
 	return strategy.Range{Lower: b.Params["lower"], Upper: b.Params["upper"], Rises: grid.TrailsUp(b.Params)}
@@ -35,7 +36,12 @@ func OutsideRange(b *strategy.Settings, source MarketSource) []string {
 		return nil
 	}
 	var side, effect string
+	const opensAll = "opens its whole position at once, and closes nothing until the price is in the range"
 	switch price := market.Price; {
+	case given.IsAbove(price) && b.Strategy == grid.Long.Name:
+		side, effect = "below", opensAll
+	case given.IsBelow(price) && b.Strategy == grid.Short.Name:
+		side, effect = "above", opensAll
 	case given.IsAbove(price) && grid.BuysAbove(b.Params):
 		side, effect = "below", "buys all free levels at once, and sells nothing until the price is in the range"
 	case given.IsAbove(price):

@@ -24,7 +24,7 @@ func forbidNew(broken bool, text string) rule { return forbid(broken, broken, te
 
 // rules returns the same rules in the same order for all settings. Settings.Validate and Definition.CheckMarket have the others.
 func (b Book) rules(s *strategy.Settings) []rule {
-	return slices.Concat(b.saleRules(s), b.stopRules(s), b.timeRules(s), b.startRules(s))
+	return slices.Concat(b.saleRules(s), b.stopRules(s), b.timeRules(s), b.startRules(s), b.widthRules(s))
 }
 
 // saleRules are about the exits of a strategy that has a sale of its own.
@@ -155,6 +155,20 @@ func (b Book) startRules(s *strategy.Settings) (rules []rule) {
 		isIdle := isSet && !value.Equal(p.Default) && s.Params["rsi_below"].IsZero()
 		rules = append(rules, forbid(isIdle, value, fmt.Sprintf("%s %s has no effect without a start condition: "+
 			"set rsi_below, as in --set rsi_below=30", p.Name, value)))
+	}
+	return rules
+}
+
+// widthRules are about the width of a grid on a perpetual, whose start replaces it with lower and upper.
+func (b Book) widthRules(s *strategy.Settings) (rules []rule) {
+	for _, p := range b.Definition.Params {
+		if p.Name != "width" || !b.Definition.Scales() {
+			continue
+		}
+		value, isSet := s.Params[p.Name]
+		isIdle := isSet && !value.Equal(p.Default) && !AwaitsRange(s)
+		rules = append(rules, forbid(isIdle, value, "width has no effect with lower and upper: "+
+			"for a new range around the price, add --set lower=0 --set upper=0"))
 	}
 	return rules
 }

@@ -38,20 +38,45 @@ func CutStopPercent(change json.RawMessage) (rest json.RawMessage, below decimal
 	return rest, below
 }
 
-// StopPriceBelow returns the price that is a fraction below the lowest level of a grid. memory is that of its book, and may be empty.
-func StopPriceBelow(b *strategy.Settings, below decimal.Decimal, m strategy.Market, memory []byte) (decimal.Decimal, error) {
-	if !NeedsStopPrice(b) {
-		return decimal.Zero, fmt.Errorf("stop_price %s: a percentage is for a grid in one symbol: give a price, or use --stop-loss %[1]s",
-			percent(below))
+// Place returns a grid's settings with the prices that follow from the market: the range of one on a perpetual if that was not given,
+// and the stop price if below is not 0. See StopPriceBelow.
+func Place(b strategy.Settings, below decimal.Decimal, m strategy.Market, memory []byte) (_ strategy.Settings, err error) {
+	if AwaitsRange(&b) {
+		if m.Price.IsZero() {
+			return b, fmt.Errorf("%s has no price yet: give the range with --set lower=PRICE --set upper=PRICE", m.Symbol.Name)
+		}
+		b.Params = grid.WithRange(&m, b.Params)
 	}
-	lowest, err := grid.LowestLevel(m, b.Params, memory)
+	if !below.IsZero() {
+		b.StopPrice, err = StopPriceBelow(&b, below, m, memory)
+	}
+	return b, err
+}
+
+// AwaitsRange reports whether a book is a grid on a perpetual whose range is still to be chosen.
+func AwaitsRange(b *strategy.Settings) bool { return builtin.Scales(b) && grid.LacksRange(b.Params) }
+
+// StopPriceBelow returns the price that is a fraction below the lowest level of a grid, or above the highest of a short one. memory is
+// that of its book, and may be empty.
+func StopPriceBelow(b *strategy.Settings, below decimal.Decimal, m strategy.Market, memory []byte) (decimal.Decimal, error) {
+	var lowest decimal.Decimal
+	var err error
+	direction := strategy.Terms{Short: b.Strategy == grid.Short.Name}
+	switch {
+	case NeedsStopPrice(b):
+		lowest, err = grid.LowestLevel(m, b.Params, memory)
+	case builtin.Scales(b):
+		lowest, err = grid.LastLevel(direction, m, b.Params)
+	default:
+		err = fmt.Errorf("stop_price %s: a percentage is for a grid in one symbol: give a price, or use --stop-loss %[1]s", percent(below))
+	}
 	if err != nil {
 		return decimal.Zero, err
 	}
 	if lowest.Sign() <= 0 {
 		return decimal.Zero, fmt.Errorf("stop_price %s: the grid's lowest level is not known yet: give a price", percent(below))
 	}
-	price := m.Symbol.FloorPrice(lowest.Sub(lowest.Mul(below)))
+	price := direction.RoundStop(&m.Symbol, lowest.Sub(direction.Signed(lowest.Mul(below))))
 	if below.Sign() <= 0 || price.Sign() <= 0 {
 		return decimal.Zero, fmt.Errorf("stop_price %s: want a percentage between 0 and 100, such as --stop-price 5%%", percent(below))
 	}
@@ -80,7 +105,7 @@ func earlyStopPrice(b *strategy.Settings, source MarketSource) []string {
 
 // StopPriceOrders says for which of a book's lots the exchange holds no order at the stop price, and what happens to those.
 func StopPriceOrders(b *strategy.Settings, source MarketSource) (warnings []string) {
-	if b.StopPrice.IsZero() {
+	if b.StopPrice.IsZero() || builtin.Scales(b) { // a perpetual's entry needs its stop order
 		return nil
 	}
 	market, err := source()

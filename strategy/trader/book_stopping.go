@@ -5,13 +5,14 @@ import (
 	"hedgehog/strategy"
 )
 
-// A stopped book has no strategy, so its sales stay as they are. A strategy.Dealer decides until the stop is
+// A stopped book has no strategy, so its sales stay as they are. A strategy.Dealer or Scaler decides until the stop is
 // complete, and so can leave the right ones.
 
 // plansStop reports whether the strategy decides although its book is stopping. That needs a stop by a user.
 func (b *Book) plansStop() bool {
 	byUser := b.settings.Status == strategy.Stopping && b.settings.Reason == ""
-	return byUser && strategy.Is[strategy.Dealer](b.definition) && len(b.ledger.positions.open) > 0
+	revisesSale := strategy.Is[strategy.Dealer](b.definition) || b.definition.Scales()
+	return byUser && revisesSale && len(b.ledger.positions.open) > 0
 }
 
 // awaitsLastPlan reports whether a stop is incomplete, because the strategy lacks a price. A halted symbol may never have one.
@@ -36,7 +37,8 @@ func (b *Book) prepareOff() {
 // oweSale makes a target an owed order if it is a limit sale of all coins that the planner could not add.
 func (pl *planner) oweSale(p *position, t *strategy.TargetOrder) {
 	last := p.Last(t.Side, t.Leg)
-	if buys(*t) || t.Price.IsZero() || !p.holding() || last.Live() || last.Owed() {
+	sellsAll := !buys(*t) && t.Price.IsPositive() && t.Quantity.IsZero()
+	if !sellsAll || !p.holding() || last.Live() || last.Owed() {
 		return
 	}
 	pl.addOwedSale(p, t, pl.market.Symbol.Closing(p.Held))

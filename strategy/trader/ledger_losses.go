@@ -8,12 +8,12 @@ import (
 )
 
 // countLoss counts a position that has just ended towards Exits.MaxLosses, and starts the pause if there are that many. The count
-// begins again after it. Positions that a user has closed or a portfolio has rebalanced are left out.
+// begins again after it. Positions that a user has closed, a portfolio has rebalanced or a grid reopens are left out.
 func (l *ledger) countLoss(p *position) {
 	if l.settings.MaxLosses.IsZero() || !l.pauseAfterExit || !p.hasLost() {
 		return
 	}
-	byStrategy := p.Exit == "" && !l.followTasks || p.Exit == strategy.ExitSignal
+	byStrategy := p.Exit == "" && !l.followTasks && !l.reopens || p.Exit == strategy.ExitSignal
 	if !byStrategy && !slices.Contains(strategy.AutomaticExits, p.Exit) {
 		return
 	}

@@ -29,6 +29,11 @@ func (st *Settings) resolveAdditions(change json.RawMessage, books []strategy.Se
 		switch {
 		case !slices.ContainsFunc(changed, gets):
 			continue
+		case a.Name == "": // a change that gives a book this strategy names it
+			if err := st.member.CheckKnown(a.Version); err != nil && strategy.VersionOfChange(change) == a.Version {
+				return nil, fmt.Errorf("%s is new in this release: %w", a, err)
+			}
+			continue
 		case slices.ContainsFunc(changed, isOther):
 			return nil, fmt.Errorf("%w: %s is for %s, and it has other strategies too: choose one with --book", service.ErrSettings, a, a.Strategy)
 		case !slices.ContainsFunc(slices.Concat(books, changed), uses):

@@ -102,12 +102,7 @@ func (st *Settings) resolveTakeProfit(ctx context.Context, symbol string, change
 	case hasOthers:
 		return nil, fmt.Errorf("%w: take_profit means something else to each of its strategies: choose one with --book", service.ErrSettings)
 	}
-	var given struct{ Params json.RawMessage }
-	_ = json.Unmarshal(change, &given) // it is valid
-	if len(given.Params) == 0 || string(given.Params) == "null" {
-		given.Params = json.RawMessage("{}")
-	}
-	change = withField(change, "params", withField(given.Params, strategy.ProfitTarget, encode(target)))
+	change = withParam(change, strategy.ProfitTarget, encode(target))
 	change = withField(change, "take_profit", encode(decimal.Zero))
 	if !hasPositions {
 		return change, nil
@@ -126,39 +121,60 @@ func (st *Settings) holds(ctx context.Context, symbol, book string) bool {
 	return err != nil || slices.ContainsFunc(open, func(p *strategy.Position) bool { return p.Book == book })
 }
 
-// stopPriceBelow returns the price that is a fraction below the lowest level of a grid after a change.
-func (st *Settings) stopPriceBelow(ctx context.Context, q *inquiry, symbol string, after *strategy.Settings,
-	below decimal.Decimal) (decimal.Decimal, error) {
+// place returns the result of caution.Place for a book after a change.
+func (st *Settings) place(ctx context.Context, q *inquiry, symbol string, after strategy.Settings,
+	below decimal.Decimal) (strategy.Settings, error) {
+	if below.IsZero() && !caution.AwaitsRange(&after) {
+		return after, nil
+	}
 	market, err := q.market(symbol)
 	if err != nil {
-		return decimal.Zero, err
+		return after, err
 	}
 	state, _, err := st.db.Replicated.Book(ctx, symbol, after.Book)
 	if err != nil {
-		return decimal.Zero, err
+		return after, err
 	}
-	price, err := caution.StopPriceBelow(after, below, market, state.Memory)
+	placed, err := caution.Place(after, below, market, state.Memory)
 	if err != nil {
-		return decimal.Zero, fmt.Errorf("%w: %w", service.ErrSettings, err)
+		return after, fmt.Errorf("%w: %w", service.ErrSettings, err)
 	}
-	return price, nil
+	return placed, nil
 }
 
-// withStopPrice returns a change of one book with the price for a result of caution.CutStopPercent.
-func (st *Settings) withStopPrice(ctx context.Context, q *inquiry, symbol string, change json.RawMessage, below decimal.Decimal,
+// withPrices returns a change of one grid with the prices of caution.Place. below is a result of caution.CutStopPercent.
+func (st *Settings) withPrices(ctx context.Context, q *inquiry, symbol string, change json.RawMessage, below decimal.Decimal,
 	books []strategy.Settings) (json.RawMessage, error) {
-	if below.IsZero() {
-		return change, nil
-	}
-	if len(books) > 1 {
+	if len(books) > 1 && !below.IsZero() {
 		return nil, fmt.Errorf("%w: a stop price in percent is for one grid: choose it with --book", service.ErrSettings)
 	}
 	after, err := books[0].Merge(change)
-	if err != nil {
-		return nil, fmt.Errorf("%w: %w", service.ErrSettings, err)
+	if err != nil || len(books) > 1 { // checkBook reports an error
+		return change, nil
 	}
-	price, err := st.stopPriceBelow(ctx, q, symbol, &after, below)
-	return withField(change, "stop_price", encode(price)), err
+	placed, err := st.place(ctx, q, symbol, after, below)
+	if err != nil {
+		return nil, err
+	}
+	if caution.AwaitsRange(&after) {
+		change = withParam(change, "lower", encode(placed.Params["lower"]))
+		change = withParam(change, "upper", encode(placed.Params["upper"]))
+		change = withParam(change, "width", encode(nil))
+	}
+	if !below.IsZero() {
+		change = withField(change, "stop_price", encode(placed.StopPrice))
+	}
+	return change, nil
+}
+
+// withParam returns a valid change with another value of a parameter.
+func withParam(change json.RawMessage, name string, value json.RawMessage) json.RawMessage {
+	var given struct{ Params json.RawMessage }
+	_ = json.Unmarshal(change, &given) // it is valid
+	if len(given.Params) == 0 || string(given.Params) == "null" {
+		given.Params = json.RawMessage("{}")
+	}
+	return withField(change, "params", withField(given.Params, name, value))
 }
 
 // encode returns the JSON of a value that cannot fail to have one.
