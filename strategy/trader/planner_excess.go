@@ -57,8 +57,13 @@ func (p *position) heldAt(at exchange.Micros, tradeID int64) decimal.Decimal {
 
 // lastExcess returns the latest closing that exceeded what the position held, and by how much. Later additions do not count as held.
 func (p *position) lastExcess() (closing, decimal.Decimal) {
-	for _, c := range slices.Backward(p.closings()) {
-		if held := p.heldAt(c.Time, c.TradeID).Sub(additionsOf(p).executedAfter(c.Time)); held.IsNegative() {
+	closings := p.closings()
+	heldThen, last := p.Held, len(closings)-1 // heldAt for each closing would be too slow for a grid, since every event asks
+	for _, c := range slices.Backward(closings) {
+		for ; compareFills(closings[last].Fill, c.Fill) > 0; last-- {
+			heldThen = heldThen.Add(closings[last].Quantity)
+		}
+		if held := heldThen.Sub(additionsOf(p).executedAfter(c.Time)); held.IsNegative() {
 			return c, decimal.Min(c.Quantity, held.Neg())
 		}
 	}
