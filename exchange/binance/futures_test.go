@@ -128,6 +128,21 @@ func TestEntrySetsLeverageAndIsolatedMarginUnderTheLease(t *testing.T) {
 	})
 }
 
+func TestAdditionChecksThePositionAndTheSettingsAndListsNoOrders(t *testing.T) {
+	withFutures(t, func(f *futures) {
+		f.place(entryOf("2"))
+		stop := stopOf("1", "90")
+		stop.Precedes = &exchange.Entry{Quantity: stop.Quantity, Leverage: 5, Held: amountOf("3")}
+		f.refused(stop, exchange.ErrNotFlat, "nothing is added")
+		stop.Precedes.Held = amountOf("2")
+		f.place(stop)
+		lists := f.requests("GET", "/fapi/v1/openOrders") + f.requests("GET", "/fapi/v1/openAlgoOrders")
+		if settings := f.requests("GET", "/fapi/v1/symbolConfig"); lists != 2 || settings != 3 {
+			f.Errorf("%d lists of orders and %d reads of the settings, want the first entry's 2, and 3", lists, settings)
+		}
+	})
+}
+
 func TestEntryIsRefused(t *testing.T) {
 	with := func(set binanceserver.Faults) func(*futures) { return func(f *futures) { f.faults(set) } }
 	afterTrade := func(f *futures) {

@@ -141,6 +141,29 @@ func TestOKXFuturesOpenNothingBesideATriggerOrderOrTrailingStop(t *testing.T) {
 	}
 }
 
+func TestOKXFuturesListNoOrdersBeforeAnAddition(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		var lists atomic.Int64
+		v := openOKXWithRows(t, func(r *http.Request) string {
+			if r.URL.Path == openAlgosPath || r.URL.Path == openOrdersPath {
+				lists.Add(1)
+			}
+			return ""
+		})
+		client := v.newClient()
+		must(t, failure(client.PlaceOrder(t.Context(), v.protectedEntry())))
+		before := lists.Load()
+		addition := v.protectedEntry()
+		addition.ClientID, addition.Stop.ClientID = "addition", "second"
+		addition.Stop.Entry = &exchange.Entry{Held: addition.Quantity}
+		must(t, failure(client.PlaceOrder(t.Context(), addition)))
+		if got := lists.Load() - before; before == 0 || got != 0 {
+			t.Errorf("%d lists for the first entry, and %d for the addition", before, got)
+		}
+	})
+}
+
 // asksForTriggers reports whether r lists trigger orders or trailing stops.
 func asksForTriggers(r *http.Request) bool {
 	return r.URL.Path == openAlgosPath && !strings.Contains(r.URL.RawQuery, "conditional")

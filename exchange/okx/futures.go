@@ -35,7 +35,9 @@ func NewFutures(cfg exchange.Config, log *slog.Logger) (*Futures, error) {
 	}
 	shared.withSwaps, shared.futures = true, true
 	c := &Futures{Client: shared}
-	c.entries = link.NewEntries(c.link, link.EntryProtocol{Inspect: c.inspect, CheckTerms: c.checkTerms, Positions: c.positions})
+	c.entries = link.NewEntries(c.link, link.EntryProtocol{
+		Inspect: c.inspect, Orders: c.listedOrders, CheckTerms: c.checkTerms, Positions: c.positions,
+	})
 	return c, nil
 }
 
