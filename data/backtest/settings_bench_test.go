@@ -10,6 +10,7 @@ import (
 
 	"hedgehog/data/backtest"
 	"hedgehog/exchange"
+	"hedgehog/exchange/decimal"
 	"hedgehog/strategy"
 	"hedgehog/strategy/builtin"
 	"hedgehog/strategy/builtin/dca"
@@ -18,12 +19,14 @@ import (
 
 // coarseGrids has the values that BenchmarkSettings combines for each strategy, beside those of allStrategies.
 var coarseGrids = map[string][]string{
-	"naive":     {"chunks=1,5,30", "buy_down_interval=0.0001,0.01", "profit_target=0.002,0.02"},
-	"grid":      {"levels=4,20,100", "width=0.15,0.4,0.7,0.9"},
-	"dca":       {"safety_orders=1,5,9", "profit_target=0.003,0.03", "trail=0,0.002", "first_scale=0.5,1", "rsi_below=0,40", "rsi_minutes=1"},
-	"dca-short": {"safety_orders=1,5", "profit_target=0.003,0.03", "trail=0,0.002", "rsi_below=0,40", "rsi_minutes=1"},
-	"trend":     {"minutes=1,15,60", "fast=3,12"},
-	"reversion": {"minutes=1,15,60", "period=5,20"},
+	"naive":      {"chunks=1,5,30", "buy_down_interval=0.0001,0.01", "profit_target=0.002,0.02"},
+	"grid":       {"levels=4,20,100", "width=0.15,0.4,0.7,0.9"},
+	"dca":        {"safety_orders=1,5,9", "profit_target=0.003,0.03", "trail=0,0.002", "first_scale=0.5,1", "rsi_below=0,40", "rsi_minutes=1"},
+	"dca-short":  {"safety_orders=1,5", "profit_target=0.003,0.03", "trail=0,0.002", "rsi_below=0,40", "rsi_minutes=1"},
+	"grid-long":  {"levels=4,20,50", "width=0.1,0.2"},
+	"grid-short": {"levels=4,20,50", "width=0.1,0.2"},
+	"trend":      {"minutes=1,15,60", "fast=3,12"},
+	"reversion":  {"minutes=1,15,60", "period=5,20"},
 }
 
 var allStrategies = []string{"stop_loss=0,0.05", "wallet=0,5000"}
@@ -160,6 +163,9 @@ func timeSettings(b *testing.B, definition *strategy.Definition, settings []stri
 	params := c.Settings.Params
 	wallet := params["wallet"]
 	c.Settings.StopLoss = params["stop_loss"]
+	if definition.Scales() { // its only stop is the stop price
+		c.Settings.StopLoss, c.StopBelow = decimal.Zero, d("0.02").Add(params["stop_loss"])
+	}
 	delete(params, "wallet")
 	delete(params, "stop_loss")
 	c.Limits, c.CandleMinutes = &limits, 1

@@ -135,7 +135,7 @@ func (b Book) timeRules(s *strategy.Settings) []rule {
 		forbid(d.TakesRequests() && !s.Budget.Equal(defaults.Budget), s.Budget, "budget has no effect on manual orders: "+limits),
 		forbid(d.TakesRequests() && s.Pause > 0 && s.Pause != defaults.Pause, s.Pause,
 			"pause has no effect on manual orders, which are placed at once: use --pause 0"),
-		forbid(d.AtMarket && !d.FollowsTasks() && s.BuyTimeout > 0, s.BuyTimeout, // a portfolio's purchases can wait
+		forbid((d.AtMarket && !d.FollowsTasks() || d.Scales()) && s.BuyTimeout > 0, s.BuyTimeout, // a portfolio's purchases can wait
 			"buy_timeout has no effect, since the strategy buys at the market price: use --buy-timeout 0"),
 		forbid(strategy.Is[strategy.Dealer](d) && b.Perpetual && s.BuyTimeout > 0, s.BuyTimeout, "buy_timeout has no effect, since a "+
 			"perpetual's safety orders are market orders: to end a position after a time, set --max-age, and use --buy-timeout 0"),

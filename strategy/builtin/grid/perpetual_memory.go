@@ -28,7 +28,7 @@ func (g *contracts) recall(stored any, p *strategy.Position) (h holding, changed
 	h, _ = stored.(holding)
 	onStep := h.Lot.Sign() > 0 && g.symbol.FloorQuantity(h.Lot).Equal(h.Lot) // the exchange can change its step size
 	if h.Settings != g.settings || !onStep {
-		h.Settings, h.Lot = g.settings, g.newLot
+		h.Settings, h.Lot = g.settings, g.newLot()
 		changed = true
 	}
 	begun := h.begin(p)

@@ -53,7 +53,8 @@ func (g *contracts) plan(in *strategy.Input, p *strategy.Position) (plan strateg
 	if p.Held.Sign() > 0 {
 		sale, left := g.sale(p, in.Price, sold)
 		if leg >= renewAfter && !in.NoPurchases {
-			sale.Quantity, reopened = decimal.Zero, left
+			sale.Quantity = decimal.Zero
+			reopened = left.Sub(g.lot) // the sale is at the line of the last lot that is left, so the grid does not reopen that one
 		}
 		plan.Orders = append(plan.Orders, sale)
 	}
