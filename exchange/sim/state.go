@@ -20,7 +20,8 @@ type state struct {
 	lastExecutionID int64
 	orderLists      int64 // number of order lists so far; their ids start at 0
 
-	limitExits LimitExits // see Engine.SetLimitExits
+	limitExits       LimitExits // see Engine.SetLimitExits
+	lossesFromMargin bool       // see Engine.SetLossesFromMargin
 
 	// The latest results of account and market. A backtest has only one of each, and asks several times for each order.
 	lastAccount *account
@@ -279,7 +280,13 @@ func (s *state) settle(a *account, m *market, o *Order, f *exchange.Fill) {
 	}
 	if m.perpetual {
 		b := a.balance(m.rules.QuoteAsset)
-		b.Free = b.Free.Add(m.position(a).settle(f, int(o.Leverage)))
+		p := m.position(a)
+		var withheld decimal.Decimal
+		if s.lossesFromMargin {
+			withheld = p.partialLoss(f)
+		}
+		b.Free = b.Free.Add(p.settle(f, int(o.Leverage))).Add(withheld)
+		p.Funding = p.Funding.Sub(withheld) // the part of the margin that does not follow from the size
 		if f.CommissionAsset != b.Asset {
 			other := a.balance(f.CommissionAsset)
 			b.Free, other.Free = b.Free.Add(f.Commission), other.Free.Sub(f.Commission)

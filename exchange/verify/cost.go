@@ -8,7 +8,7 @@ import (
 	"hedgehog/exchange/decimal"
 )
 
-// MaxPositions limits the positions of a run. If nothing is repeated, it takes 14 at Binance and 12 at OKX.
+// MaxPositions limits the positions of a run. If nothing is repeated, it takes 15 at Binance and 13 at OKX.
 // A position that two entries make counts once, since they pay the fees of one.
 const MaxPositions = 20
 

@@ -88,6 +88,11 @@ func (a *realAccount) check(t *testing.T) (report string) {
 	return report
 }
 
+func (f *venue) passesForGrids() bool {
+	return verify.SafetyOrderResult(f.results) == exchange.SafetyOrdersPassed &&
+		verify.PartialSaleResult(f.results) == exchange.PartialSalesPassed
+}
+
 // feesSoFar returns the fees while the engine runs.
 func (a *realAccount) feesSoFar() (sum decimal.Decimal) {
 	for _, f := range a.engine.Fills(account, a.symbol, sim.FillQuery{}) {
@@ -121,7 +126,7 @@ func TestQuietMarketPassesSoonAndCheaply(t *testing.T) {
 			began := time.Now()
 			modest := false // until the questions about safety orders begin
 			a.onResult = func(r verify.Result) {
-				if !r.SafetyOrders {
+				if r.Essential() {
 					modest = time.Since(began) <= 10*time.Minute && a.feesSoFar().LessThanOrEqual(decimal.New(3, 0))
 				}
 			}
@@ -130,7 +135,7 @@ func TestQuietMarketPassesSoonAndCheaply(t *testing.T) {
 			if modest && len(a.failed) == 0 {
 				good++
 			}
-			if time.Since(began) <= 15*time.Minute && verify.SafetyOrderResult(a.results) == exchange.SafetyOrdersPassed {
+			if time.Since(began) <= 15*time.Minute && a.passesForGrids() {
 				complete++
 			}
 		})
@@ -139,7 +144,7 @@ func TestQuietMarketPassesSoonAndCheaply(t *testing.T) {
 		t.Errorf("%d of 20 runs pass within ten minutes and 3 USDT, want 19", good)
 	}
 	if complete < 19 {
-		t.Errorf("%d of 20 runs also pass the questions about safety orders within 15 minutes, want 19", complete)
+		t.Errorf("%d of 20 runs also pass the questions for dca and grids within 15 minutes, want 19", complete)
 	}
 }
 
@@ -150,9 +155,9 @@ func TestCostHasItsBoundInEveryMarket(t *testing.T) {
 		failure   string // in the report; empty: it passes
 		positions int64
 	}{
-		"falling":     {move: steady(-1), positions: 13},
-		"rising":      {move: steady(1), positions: 15},
-		"sales stay":  {move: steady(1), faults: binanceserver.Faults{LimitExits: sim.LimitExitsStay}, positions: 16},
+		"falling":     {move: steady(-1), positions: 14},
+		"rising":      {move: steady(1), positions: 16},
+		"sales stay":  {move: steady(1), faults: binanceserver.Faults{LimitExits: sim.LimitExitsStay}, positions: 17},
 		"still":       {move: steady(0), failure: "has not reached a stop", positions: 6},
 		"soaring":     {move: steady(2000), failure: "fees could exceed"},
 		"differences": {move: steady(-1), faults: binanceserver.Faults{ExitsBlocked: true}, failure: "DIFFERENT question 5", positions: 2},

@@ -41,7 +41,7 @@ type venue struct {
 
 	mu     sync.Mutex
 	report string
-	failed []string // the checks that have not passed, without those about safety orders
+	failed []string // the checks that have not passed, of the essential ones
 	// results has all so far, and onResult is called before another is added, unless it is nil.
 	results  []verify.Result
 	onResult func(verify.Result)
@@ -138,7 +138,7 @@ func (f *venue) run(ctx context.Context) (report string, err error) {
 			f.onResult(r)
 		}
 		f.results = append(f.results, r)
-		if !r.SafetyOrders && (r.Skipped != "" || len(r.Differences) > 0) {
+		if r.Essential() && (r.Skipped != "" || len(r.Differences) > 0) {
 			f.failed = append(f.failed, r.Check)
 		}
 		if r.Unanswered {

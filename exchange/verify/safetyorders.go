@@ -7,8 +7,8 @@ import (
 	"hedgehog/exchange"
 )
 
-// safetyOrderChecks ask what only dca relies on: a limit sale beside the stop, and additions to a position. They follow all other
-// checks, so that those have the whole limit of positions, and pass or fail without them.
+// safetyOrderChecks ask what only dca and grids rely on: a limit sale beside the stop, and additions to a position. They follow the
+// essential checks, so that those have the whole limit of positions, and pass or fail without them.
 var safetyOrderChecks = []check{
 	{"question 12, stop after a limit sale", thenFlatten(stopAfterSale)},
 	{"question 13, stop before a limit sale", thenFlatten(stopBeforeSale)},
@@ -28,7 +28,7 @@ func (s *session) askSafetyOrders(ctx context.Context, done func(Result)) error 
 	s.asksSafetyOrders = true
 	err := s.runOrders(ctx, safetyOrderChecks, report)
 	if err != nil {
-		report(Result{Check: remainingChecks, Skipped: "the run has ended early"})
+		report(endedEarly)
 	}
 	return err
 }

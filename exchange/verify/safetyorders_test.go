@@ -239,7 +239,7 @@ func TestQuestionsAboutSafetyOrdersUsuallyPassFarFromTheExchange(t *testing.T) {
 					if report := a.check(t); strings.Contains(report, "DIFFERENT") || len(a.failed) > 0 {
 						t.Errorf("%s, seed %d:\n%s", protocol, seed, report)
 					}
-					if verify.SafetyOrderResult(a.results) == exchange.SafetyOrdersPassed {
+					if a.passesForGrids() {
 						passed++
 					}
 				})
@@ -276,8 +276,10 @@ func TestQuestionsAboutSafetyOrdersLeaveNothingAfterAnInterrupt(t *testing.T) {
 					interrupted = ctx.Err() != nil
 					time.Sleep(time.Minute)
 					f.wantPosition(t, "0")
-					incomplete := verify.SafetyOrderResult(f.results) == exchange.SafetyOrdersIncomplete
-					if errors.Is(err, context.Canceled) != interrupted || incomplete != interrupted || len(f.failed) > 0 {
+					incomplete := verify.PartialSaleResult(f.results) == exchange.PartialSalesIncomplete
+					cutShort := interrupted && !f.asksPartialSales()
+					asExpected := incomplete == interrupted && (verify.SafetyOrderResult(f.results) == exchange.SafetyOrdersIncomplete) == cutShort
+					if errors.Is(err, context.Canceled) != interrupted || !asExpected || len(f.failed) > 0 {
 						t.Errorf("order %d: error %v after\n%s", nth, err, report)
 					}
 					if !interrupted && nth < 15 {

@@ -66,9 +66,14 @@ type Result struct {
 	Differences []Difference `json:"differences,omitempty"`
 	// SafetyOrders reports whether the check matters only for safety orders on perpetuals; see SafetyOrderResult.
 	SafetyOrders bool `json:"safety_orders,omitempty"`
+	// PartialSales reports whether the check matters only for grids on perpetuals; see PartialSaleResult.
+	PartialSales bool `json:"partial_sales,omitempty"`
 
 	blocked bool // a difference is that a stop and a limit sale block each other
 }
+
+// Essential reports whether the check matters for every strategy.
+func (r Result) Essential() bool { return !r.SafetyOrders && !r.PartialSales }
 
 func (r Result) passed() bool { return r.Skipped == "" && len(r.Differences) == 0 }
 
@@ -129,11 +134,17 @@ func Run(ctx context.Context, target Target, done func(Result)) (err error) {
 	if err := s.runOrders(ctx, orders, done); err != nil || !s.Perpetuals() || s.cannotPass() {
 		return err
 	}
-	return s.askSafetyOrders(ctx, done)
+	if err := s.askSafetyOrders(ctx, done); err != nil {
+		return err
+	}
+	return s.askPartialSales(ctx, done)
 }
 
 // remainingChecks names the result of those that were not reached.
 const remainingChecks = "remaining checks"
+
+// endedEarly stands for the checks that an error has prevented.
+var endedEarly = Result{Check: remainingChecks, Skipped: "the run has ended early"}
 
 // runOrders runs checks that place orders.
 func (s *session) runOrders(ctx context.Context, checks []check, done func(Result)) error {
@@ -173,7 +184,7 @@ type session struct {
 	short     bool // the current question's position is short
 	rising    bool // the price has last moved away from a stop below it
 
-	asksSafetyOrders bool // all other questions are done
+	asksSafetyOrders bool // the essential questions are done
 
 	// What later questions take from earlier ones, which saves positions.
 	distance       decimal.Decimal  // from the price, after the latest attempt that was too early

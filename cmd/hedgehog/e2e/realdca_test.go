@@ -31,7 +31,7 @@ func TestTheAdviceLeadsFromAFormerReportToRealDCA(t *testing.T) {
 	ts.expect("hedgehog token create admin --role admin --out "+tokenFile, 0)
 	ts.env = append(ts.env, "HEDGEHOG_TOKEN_FILE="+tokenFile)
 	eventually(t, "real money", func() bool { return ts.run("hedgehog trade allow-real-money --yes --report "+former).code == 0 })
-	ts.expect("hedgehog trade allow-real-money --report "+former, 0, "are allowed", "dca and dca-short get no real money")
+	ts.expect("hedgehog trade allow-real-money --report "+former, 0, "are allowed", "dca, dca-short, grid-long and grid-short get no")
 
 	const start = "hedgehog trade start BTCUSDT.P --strategy dca --budget 1500 --leverage 3"
 	refused := ts.run(start)

@@ -44,8 +44,8 @@ func verifyCommand() *cli.Command {
 			"first. 'hedgehog trade allow-real-money' needs that report. Try binance-futures-demo before.\n\n" +
 			"OKX's futures are checked in the same way, with a symbol such as BTC-USDC.P. With okx-futures\n" +
 			"and okx-eea-futures, that trades REAL MONEY too.\n\n" +
-			"At both, questions 12 to 18 matter only to dca and dca-short, which need them for real money. They have a result\n" +
-			"of their own, safety_orders, and do not change the other one or the exit code.\n\n" +
+			"At both, dca and dca-short need questions 12 to 18 for real money, and grid-long and grid-short need 12 to 19.\n" +
+			"They have results of their own, safety_orders and partial_sales, and do not change the other one or the exit code.\n\n" +
 			"The result is passed, different, or incomplete if a check was skipped or has no answer. A skipped check\n" +
 			"alone leaves the exit code at 0.\n\n" +
 			"Please send the report, even if there are no differences: open an issue of the project and\n" +
@@ -84,8 +84,10 @@ type verifyReport struct {
 	Time     time.Time       `json:"time"`
 	Result   string          `json:"result"` // passed, different or incomplete
 	Results  []verify.Result `json:"results"`
-	// SafetyOrders is the result of the questions that only dca needs, if orders of futures were checked. Result does not count them.
+	// SafetyOrders is the result of the questions that dca and grids need, if orders of futures were checked.
 	SafetyOrders exchange.SafetyOrderCheck `json:"safety_orders,omitempty"`
+	// PartialSales is that of the question that only grids need. Result counts neither.
+	PartialSales exchange.PartialSaleCheck `json:"partial_sales,omitempty"`
 	// Account is the registry.AccountHash of a real futures account whose orders were checked.
 	Account string `json:"account,omitempty"`
 	// Error is why the checks did not run to the end.
@@ -123,6 +125,7 @@ func runVerify(c *cli.Context) error {
 	})
 	if report.Orders && target.Perpetuals() {
 		report.SafetyOrders = verify.SafetyOrderResult(report.Results)
+		report.PartialSales = verify.PartialSaleResult(report.Results)
 	}
 	err = report.conclude(err)
 	report.print(progress)
@@ -154,13 +157,13 @@ func confirmRealOrders(c *cli.Context, target *verify.Target) (string, error) {
 }
 
 // conclude sets the result of a run that has ended with err. It returns no error for skipped checks, as scripts expect, and none
-// for the answers about safety orders.
+// for the answers that only dca and grids need.
 func (r *verifyReport) conclude(err error) error {
 	if err != nil {
 		r.Error = err.Error()
 	}
-	essential := slices.DeleteFunc(slices.Clone(r.Results), func(r verify.Result) bool { return r.SafetyOrders })
-	endedEarly := err != nil && len(essential) == len(r.Results) // the questions about safety orders come last
+	essential := slices.DeleteFunc(slices.Clone(r.Results), func(r verify.Result) bool { return !r.Essential() })
+	endedEarly := err != nil && len(essential) == len(r.Results) // the other questions come last
 	if slices.ContainsFunc(essential, func(r verify.Result) bool { return r.Unanswered }) {
 		err = errors.Join(err, errors.New("some checks have no answer, because requests were limited, late or lost: try again later"))
 	}
@@ -284,22 +287,26 @@ func (r verifyReport) print(w io.Writer) {
 			}
 		}
 	}
+	var withheld string
+	if r.SafetyOrders != "" {
+		withheld, _ = registry.Withheld(r.SafetyOrders, r.PartialSales)
+	}
 	explanation := "See the differences above."
 	switch {
 	case r.Result == incomplete:
 		explanation = "Not all checks have an answer, so the exchange may still differ."
-	case r.Result == passed && r.SafetyOrders != "" && r.SafetyOrders != exchange.SafetyOrdersPassed:
-		explanation = "No differences found that matter to strategies other than dca and dca-short."
+	case r.Result == passed && withheld != "":
+		explanation = "No differences found that matter to all strategies."
 	case r.Result == passed && r.Orders:
 		explanation = "No differences found."
 	case r.Result == passed:
 		explanation = "No differences found in the market data. Orders are checked only with --orders."
 	}
 	fmt.Fprintf(w, "\nResult: %s. %s\n", r.Result, explanation)
-	if r.SafetyOrders != "" && r.SafetyOrders != exchange.SafetyOrdersPassed {
-		_, _ = fmt.Fprintf(w, "Real money for dca and dca-short: no, because %s.\n", r.SafetyOrders.Explanation())
+	if withheld != "" {
+		_, _ = fmt.Fprintf(w, "With this report, %s.\n", withheld)
 	} else if r.SafetyOrders != "" && r.Result == passed {
-		_, _ = fmt.Fprintln(w, "That includes the questions for dca and dca-short.")
+		_, _ = fmt.Fprintln(w, "That includes the questions for dca, dca-short, grid-long and grid-short.")
 	}
 	if len(differences) == 0 && r.Error != "" {
 		return // nothing to send

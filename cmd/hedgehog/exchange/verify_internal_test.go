@@ -56,8 +56,36 @@ func TestAnswersAboutSafetyOrdersChangeOnlyTheirOwnResult(t *testing.T) {
 		report.print(&output)
 		data, _ := json.Marshal(report)
 		q, _ := api.ParseReport(data)
-		refused := strings.Contains(output.String(), "Real money for dca and dca-short: no")
+		refused := strings.Contains(output.String(), "dca, dca-short, grid-long and grid-short get no real money")
 		if !errors.Is(err, c.err) || q.ReportResult != "passed" || q.ReportSafetyOrders != c.want || refused == (c.want == "passed") {
+			t.Errorf("error %v and %+v after\n%s\nwant %s", err, q, &output, c.want)
+		}
+	}
+}
+
+func TestTheAnswerAboutPartialSalesChangesOnlyItsOwnResult(t *testing.T) {
+	for _, c := range []struct {
+		last verify.Result
+		err  error
+		want string
+	}{
+		{want: "passed"},
+		{last: verify.Result{Skipped: "status 429", Unanswered: true}, want: "incomplete"},
+		{last: verify.Result{Skipped: "the run has ended early"}, err: errors.New("interrupt"), want: "incomplete"},
+		{last: verify.Result{Differences: []verify.Difference{{}}}, want: "different"},
+	} {
+		c.last.PartialSales = true
+		report := verifyReport{Orders: true, Results: []verify.Result{{Check: "account"}, {SafetyOrders: true}, c.last}}
+		report.SafetyOrders = verify.SafetyOrderResult(report.Results)
+		report.PartialSales = verify.PartialSaleResult(report.Results)
+		err := report.conclude(c.err)
+		var output strings.Builder
+		report.print(&output)
+		data, _ := json.Marshal(report)
+		q, _ := api.ParseReport(data)
+		want := api.RealMoneyQuery{ReportResult: "passed", ReportSafetyOrders: "passed", ReportPartialSales: c.want}
+		refused := strings.Contains(output.String(), "With this report, grid-long and grid-short get no real money")
+		if !errors.Is(err, c.err) || q != want || refused == (c.want == "passed") {
 			t.Errorf("error %v and %+v after\n%s\nwant %s", err, q, &output, c.want)
 		}
 	}

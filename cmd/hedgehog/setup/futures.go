@@ -159,7 +159,7 @@ func (s *setup) makeReport(symbol string) error {
 	if s.c.Err() != nil || report.ReportResult != "passed" {
 		return errors.New("see above why this one has failed")
 	}
-	if failure != nil { // during the questions about safety orders
+	if failure != nil { // during the questions for dca and grids
 		s.Sayf("  warning: the check has passed, but then ended with the error above. Look for its position and orders in %s.", symbol)
 	}
 	report.Unverified = s.permission.Unverified

@@ -77,6 +77,8 @@ type Set struct {
 	// LimitExits is how a resting reduce-only limit order gets along with other exits. It is a rule of the Engine, so it holds
 	// for all servers of that Engine.
 	LimitExits sim.LimitExits
+	// LossesFromMargin takes the loss of a partial exit from the margin of the rest. It is a rule of the Engine too.
+	LossesFromMargin bool
 	// LaterExitRefused refuses a stop beside a resting reduce-only limit order, and such an order beside a stop.
 	LaterExitRefused bool
 	// HedgeMode and Binance's MultiAssets are settings of all accounts. Orders are refused in hedge mode.
@@ -139,12 +141,15 @@ func (i *Injector) Close() {
 // Change calls change with the present faults.
 func (i *Injector) Change(change func(*Set)) {
 	i.mu.Lock()
-	before := i.faults.LimitExits
+	before := i.faults
 	change(&i.faults)
-	after := i.faults.LimitExits
+	after := i.faults
 	i.mu.Unlock() // the Engine may be locked before i.mu, never after
-	if after != before {
-		i.engine.SetLimitExits(after)
+	if after.LimitExits != before.LimitExits {
+		i.engine.SetLimitExits(after.LimitExits)
+	}
+	if after.LossesFromMargin != before.LossesFromMargin {
+		i.engine.SetLossesFromMargin(after.LossesFromMargin)
 	}
 }
 

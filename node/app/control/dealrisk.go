@@ -147,7 +147,7 @@ func dealsOf(b *replicated.Basket) int {
 	return min(len(b.Symbols), b.Hold)
 }
 
-// checkLeverage returns ErrSettings if each entry of a book would be refused, for its leverage or for its safety orders.
+// checkLeverage returns ErrSettings if each entry of a book would be refused, for its leverage or for a missing answer of verify.
 func checkLeverage(ctx context.Context, db *replicated.DB, book *strategy.Settings) error {
 	s, err := db.RiskState(ctx)
 	if err != nil {
@@ -157,11 +157,11 @@ func checkLeverage(ctx context.Context, db *replicated.DB, book *strategy.Settin
 		return fmt.Errorf("%w: %w", service.ErrSettings, refusal)
 	}
 	a := &s.Account
-	if !registry.RealFutures(a.Exchange) || strategy.CheckSafetyOrders(a.Money, book.Strategy, a.SafetyOrders) == nil {
+	if !registry.RealFutures(a.Exchange) || a.Verified().Check(strategy.Newest, a.Money, book.Strategy) == nil {
 		return nil
 	}
-	if _, isScript, err := db.Script(ctx, book.Strategy); isScript || err != nil { // a script can be older than dca-short
+	if _, isScript, err := db.Script(ctx, book.Strategy); isScript || err != nil { // a script can be older than the strategy
 		return err
 	}
-	return fmt.Errorf("%w: %s", service.ErrSettings, registry.SafetyOrderAdvice(a.Exchange, a.RealMoneyAllowed, a.SafetyOrders))
+	return fmt.Errorf("%w: %s", service.ErrSettings, registry.CheckAdvice(a.Exchange, a.RealMoneyAllowed, a.SafetyOrders, a.PartialSales))
 }

@@ -14,6 +14,7 @@ import (
 	"hedgehog/strategy"
 	"hedgehog/strategy/builtin"
 	"hedgehog/strategy/builtin/dca"
+	"hedgehog/strategy/builtin/grid"
 	"hedgehog/strategy/builtin/manual"
 )
 
@@ -61,6 +62,9 @@ func (st *Settings) checkEntries(ctx context.Context, q *inquiry, c entryChange)
 	}
 	if c.before.Status == strategy.Off && !st.holds(ctx, c.symbol, c.before.Book) {
 		before = spender{} // it has nothing to continue, so this start is like its first
+	}
+	if err := checkBudgetLimits(safety.Limits.Assets[after.quote], before, after); err != nil {
+		return err
 	}
 	return checkLossLimits(q, safety.Limits.Assets[after.quote], before, after)
 }
@@ -185,14 +189,21 @@ func basketSpender(b *replicated.Basket, samples []string) spender {
 	return s
 }
 
-// plannedLoss returns what the deals of dca have lost when they all reach their last safety order, or 0 if that is unknown.
+// plannedLoss returns what the deals of dca have lost when they all reach their last safety order, or grids on perpetuals at their last
+// level. It is 0 if that is unknown.
 func (s *spender) plannedLoss(q *inquiry) (worst decimal.Decimal) {
-	if dca.Find(s.book.Strategy) == nil {
+	scaler := s.scaler()
+	if dca.Find(s.book.Strategy) == nil && scaler == nil {
 		return worst
 	}
 	for _, symbol := range s.symbols {
 		market, err := q.market(symbol) // it leaves a note if there is no price
 		if err != nil || market.Price.IsZero() {
+			continue
+		}
+		if scaler != nil {
+			loss, _ := grid.PlannedLoss(scaler, market, &s.book) // the checks of the strategy report invalid settings
+			worst = decimal.Max(worst, loss)
 			continue
 		}
 		loss, err := dca.PlannedLoss(market, &s.book)
@@ -207,7 +218,8 @@ func (s *spender) plannedLoss(q *inquiry) (worst decimal.Decimal) {
 	return worst.Mul(decimal.NewFromInt(int64(s.slots)))
 }
 
-// checkLossLimits returns an error if a loss limit would block a safety order of dca. A change that does not raise the loss passes.
+// checkLossLimits returns an error if a loss limit would block a safety order of dca, or a level of a grid on a perpetual. A change that
+// does not raise the loss passes.
 func checkLossLimits(q *inquiry, limits strategy.AssetLimits, before, after spender) error {
 	if !limits.LimitsLosses() {
 		return nil
@@ -229,7 +241,12 @@ func checkLossLimits(q *inquiry, limits strategy.AssetLimits, before, after spen
 	slices.Sort(reached)
 	slices.Sort(flags)
 	deals := "a deal loses %s %s before its last safety order"
-	if after.slots > 1 {
+	switch {
+	case after.scaler() != nil && after.slots > 1:
+		deals = fmt.Sprint(after.slots, " grids together lose %s %s on the way through their ranges to their last levels")
+	case after.scaler() != nil:
+		deals = "the grid loses %s %s on the way through its range to its last level"
+	case after.slots > 1:
 		deals = fmt.Sprint(after.slots, " deals together lose %s %s before their last safety orders")
 	}
 	return fmt.Errorf("%w: %s, which %s would block: lower --budget, or run 'hedgehog limits set --asset %s %s'", service.ErrSettings,
