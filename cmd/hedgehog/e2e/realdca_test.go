@@ -13,7 +13,7 @@ import (
 )
 
 // The report is that of release 0.14 for the simulated account.
-func TestTheAdviceLeadsFromAFormerReportToRealDCA(t *testing.T) {
+func TestTheAdviceLeadsFromAFormerReportToRealDCAAndGrids(t *testing.T) {
 	if testing.Short() {
 		t.Skip("the check of the account takes minutes")
 	}
@@ -34,6 +34,8 @@ func TestTheAdviceLeadsFromAFormerReportToRealDCA(t *testing.T) {
 	ts.expect("hedgehog trade allow-real-money --report "+former, 0, "are allowed", "dca, dca-short, grid-long and grid-short get no")
 
 	const start = "hedgehog trade start BTCUSDT.P --strategy dca --budget 1500 --leverage 3"
+	const grid = "hedgehog trade start BTCUSDT.P --strategy grid-long --budget 1500 --leverage 3 --set levels=4 --stop-price 3% --dry-run"
+	ts.expect(grid, 1, "get no real money")
 	refused := ts.run(start)
 	text := strings.Join(strings.Fields(refused.stderr), " ")
 	advice := regexp.MustCompile(`run '(.+) > (\S+)' .* and then '(.+?)'`).FindStringSubmatch(text)
@@ -49,6 +51,7 @@ func TestTheAdviceLeadsFromAFormerReportToRealDCA(t *testing.T) {
 	t.Logf("report: %s", report)
 	path := commandtest.WriteFile(t, advice[2], string(report))
 	ts.expect(strings.Replace(advice[3], advice[2], path, 1)+" --yes", 0)
+	ts.expect(grid, 0)
 
 	earlier, err := os.ReadFile(s.journal)
 	check(t, err)
