@@ -21,6 +21,8 @@ const (
 	// leastLossTicks is the smallest loss that answers the question. Taken from the other half, it would move the liquidation price by
 	// about as many ticks. Rounding can explain only one.
 	leastLossTicks = 3
+	// reserveHalfLife is the time after which awaitLoss halves its reserve.
+	reserveHalfLife = 20 * time.Second
 	// Funding moves the liquidation price too. It is paid around a full hour, so nothing is compared from fundingLead before that
 	// until fundingTail after it.
 	fundingLead, fundingTail = 30 * time.Second, time.Minute
@@ -67,7 +69,7 @@ func partialSale(ctx context.Context, s *session) error {
 		if err := s.open(ctx); err != nil {
 			return skipIfBelowMinimum(err)
 		}
-		before, err := s.awaitLoss(ctx, distance.Add(s.ticks(leastLossTicks)), end)
+		before, err := s.awaitLoss(ctx, distance, end)
 		if err == nil {
 			err = s.sellHalf(ctx, before)
 		}
@@ -83,8 +85,9 @@ func partialSale(ctx context.Context, s *session) error {
 	return errNoLoss
 }
 
-// awaitLoss returns the whole position when the price is a distance from its entry, and no funding is due.
-func (s *session) awaitLoss(ctx context.Context, distance decimal.Decimal, end time.Time) (exchange.Position, error) {
+// awaitLoss returns the whole position when it has the least loss and a reserve, and no funding is due. The reserve is for a price that
+// recovers before the sale. It shrinks while the market is too quiet to reach it.
+func (s *session) awaitLoss(ctx context.Context, reserve decimal.Decimal, end time.Time) (exchange.Position, error) {
 	began := time.Now()
 	reported := began
 	for time.Now().Before(end) {
@@ -103,6 +106,8 @@ func (s *session) awaitLoss(ctx context.Context, distance decimal.Decimal, end t
 			return p, err
 		}
 		loss := s.directed(p.Entry.Sub(market))
+		divisor := decimal.NewFromInt(1 << (time.Since(began) / reserveHalfLife))
+		distance := s.ticks(leastLossTicks).Add(reserve.Div(divisor))
 		if loss.GreaterThanOrEqual(distance) {
 			return p, nil
 		}
