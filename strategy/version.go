@@ -53,6 +53,7 @@ const (
 	AccountSwitches     = Gate(V12) // a change of the account is recorded as a switch
 	FormerAccountsKept  = Gate(V13) // the cluster lists the accounts that it has left
 	StepsHaveParts      = Gate(V16) // the positions of a large step precede it in commands of their own
+	StepsCompressed     = Gate(V16) // the log has the positions of a step with many orders in compressed form
 	Deals               = Gate(V16) // a position of dca stores its plan, which finishing keeps, and a given pause follows it
 	DealsRetargeted     = Gate(V16) // a take-profit moves the sales of open positions; see Settings.DealTarget
 	LossesReduceBudget  = Gate(V16) // net losses reduce every budget, and no change of settings undoes them
