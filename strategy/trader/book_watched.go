@@ -77,10 +77,14 @@ func (b *Book) handlingOf(p *position, t strategy.TargetOrder) orderHandling {
 	}
 }
 
-// precedesPosition reports whether a trade is older than the first fill of the open position. It has passed none of its prices.
-func (b *Book) precedesPosition(traded exchange.Micros) bool {
-	p := b.ledger.positions.ofLot(0)
-	return p != nil && traded < p.Since && p.Since-traded <= exchange.MaxStreamDelay
+// isOvertaken reports whether a trade is older than a fill that the book knows. A trade from before the open position's first fill has
+// passed none of its prices. One from before a grid's latest sale would buy that lot back at the price of the sale.
+func (b *Book) isOvertaken(traded exchange.Micros) bool {
+	filled := b.ledger.lotSoldAt
+	if p := b.ledger.positions.ofLot(0); p != nil {
+		filled = max(filled, p.Since)
+	}
+	return traded < filled && filled-traded <= exchange.MaxStreamDelay
 }
 
 // watchQuote wakes the strategy if a quote has passed the price of an addition, since streaming may be off. Shortly after a fill, the

@@ -26,6 +26,7 @@ type ladder struct {
 
 	losesNext   func(exchange.OrderRequest) bool // the next order that it matches gets no answer, and does not arrive; it may be nil
 	lost        string                           // the latest such order
+	deniesStops bool                             // cancellations and queries find no stop
 	beforeEntry func()                           // is called once, before the next entry fills; it may be nil
 }
 
@@ -103,7 +104,8 @@ func (l *ladder) answer() {
 }
 
 func (l *ladder) answerOne(kind, id string) {
-	isOpen := slices.Contains(l.open, id)
+	isDenied := l.deniesStops && l.orders[id].Type == exchange.StopLoss
+	isOpen := slices.Contains(l.open, id) && !isDenied
 	switch {
 	case kind == "send" && l.losesNext != nil && l.losesNext(l.orders[id]):
 		l.losesNext, l.lost = nil, id
@@ -259,15 +261,18 @@ func TestTwoLateStopsKeptThePositionsStopAway(t *testing.T) {
 	})
 }
 
-func TestStopsThatCannotBeCancelledDoNotPileUpAfterAnAddition(t *testing.T) {
-	d := driveAdding(t)
-	d.executes(additionID, "0.95")
-	d.drain()
-	d.accepted(wholeStopID)
-	d.drain()
-	d.set(func(s *strategy.Settings) { s.StopLoss = amount("0.05") })
-	d.wait(exchange.Minute)
-	d.wantSent()
+func TestStopsThatTheExchangeDeniesDoNotPileUpAfterAnAddition(t *testing.T) {
+	eachLadder(t, []*strategy.Definition{&dca.Definition, &dca.Short}, func(l *ladder) {
+		l.adds("0.99")
+		l.deniesStops = true
+		l.adds("0.965")
+		l.runs(2 * exchange.Minute)
+		l.set(func(s *strategy.Settings) { s.StopLoss = amount("0.08") })
+		l.runs(exchange.Minute)
+		if stops := l.resting(exchange.StopLoss); len(stops) != 3 || !strings.Contains(l.Blockers().String(), "an earlier stop order") {
+			l.t.Errorf("the stops are %q with the problem %q, want no fourth", stops, l.Blockers())
+		}
+	})
 }
 
 func TestLateEntryOfAnEarlierPositionKeptAnAdditionUnknown(t *testing.T) {
@@ -356,6 +361,22 @@ func TestSaleWhoseReportOvertakesItsTradeIsNotBoughtBack(t *testing.T) {
 		l.moves("1.001")
 		l.wantLots(5)
 		l.moves("0.979")
+		l.wantLots(6)
+	})
+}
+
+// Trades and reports have their own streams, and at Binance their ids cannot be compared.
+func TestLateTradeFromBeforeASaleBoughtItsLotBack(t *testing.T) {
+	eachLadder(t, perpetualGrids, func(l *ladder) {
+		l.adds("0.99")
+		l.adds("0.979")
+		l.runs(2 * second)
+		l.sells()
+		l.trades++
+		l.Trade(l.now, exchange.Trade{ID: l.trades, Time: l.now - second, Price: exchange.MustParseUnits(l.mirror("0.978").String())})
+		l.answer()
+		l.wantLots(5)
+		l.moves("0.978")
 		l.wantLots(6)
 	})
 }
