@@ -5,6 +5,7 @@ import "hedgehog/exchange/decimal"
 // GridPreview describes a grid that starts at the present price.
 type GridPreview struct {
 	// The prices of the levels, lowest first, and then that of the highest sale. Each level sells at the next line.
+	// grid-short enters at all lines but the lowest, and buys back at the line below.
 	Lines []decimal.Decimal `json:"lines"`
 	// The smallest profit of a level's purchase and sale after fees, as a fraction of its amount.
 	LeastProfit decimal.Decimal `json:"least_profit"`

@@ -10,7 +10,7 @@ import (
 )
 
 // StopPreviewRequest asks what the stops of a built-in strategy would lose: POST /previews/stop. In a perpetual, the strategy
-// must be dca or dca-short.
+// must be dca, dca-short, grid-long or grid-short.
 type StopPreviewRequest struct {
 	Symbol string `json:"symbol" value:"symbol"`
 	// The fields of a Book that differ from the defaults, such as {"strategy":"dca","budget":"500","stop_loss":"5%"}.
@@ -32,6 +32,8 @@ type StopPreview struct {
 	Grid *GridPreview `json:"grid,omitempty"`
 	// The orders of dca or dca-short in a perpetual, and their outcome. invested is the margin then, and purchases is missing.
 	Risk *DealRisk `json:"risk,omitempty"`
+	// The first entry of grid-long or grid-short, and the outcome. invested is the margin after the last level then.
+	GridRisk *GridRisk `json:"grid_risk,omitempty"`
 }
 
 // PreviewStop returns what a strategy's stops would lose.

@@ -64,6 +64,7 @@ func dryRunOf(result any, effects *api.Effects) api.DryRun {
 	switch r := result.(type) {
 	case api.Settings:
 		dry.Warnings, dry.Risks = r.Warnings, r.Risks
+		dry.GridRisks = r.GridRisks
 	case api.Account:
 		dry.Warnings = r.Warnings
 	case api.Basket:
@@ -75,6 +76,7 @@ func dryRunOf(result any, effects *api.Effects) api.DryRun {
 	}
 	for i := range symbols {
 		dry.Risks = append(dry.Risks, symbols[i].Risks...)
+		dry.GridRisks = append(dry.GridRisks, symbols[i].GridRisks...)
 		for _, warning := range symbols[i].Warnings {
 			if !slices.Contains(dry.Warnings, warning) {
 				dry.Warnings = append(dry.Warnings, warning)

@@ -55,7 +55,10 @@ func ConfirmEffects(c *cli.Context, node *api.Client, forecast func(*api.Client)
 		return nil, nil
 	}
 	PrintEffects(c, &result.Effects)
-	_ = Write(c.App.ErrWriter, false, nil, func(w io.Writer) { WriteRisks(w, result.Risks) }) // beside the question
+	_ = Write(c.App.ErrWriter, false, nil, func(w io.Writer) { // beside the question
+		WriteRisks(w, result.Risks)
+		WriteGridRisks(w, result.GridRisks)
+	})
 	Warn(c, result.Warnings...)
 	if c.Bool("json") || !IsTerminal(os.Stdin) || !IsTerminal(c.App.ErrWriter) {
 		return nil, errors.New("nothing was changed: --confirm needs a terminal to ask; to make the change anyway, leave it out")
@@ -120,10 +123,10 @@ func isStop(c *cli.Context) bool {
 	return slices.Contains(stops, strings.TrimPrefix(c.Command.HelpName, "hedgehog "))
 }
 
-// isRisky reports whether a change has an effect with a concern, may have one, or sets what dca can lose in a perpetual.
+// isRisky reports whether a change has an effect with a concern, may have one, or sets what dca or a grid can lose in a perpetual.
 func isRisky(d *api.DryRun) bool {
 	hasConcern := slices.ContainsFunc(d.Effects.Books, func(e api.Effect) bool { return len(e.Concerns) > 0 })
-	return hasConcern || d.Effects.Failed || len(d.Risks) > 0
+	return hasConcern || d.Effects.Failed || len(d.Risks)+len(d.GridRisks) > 0
 }
 
 func askToGoAhead(c *cli.Context) error {

@@ -30,6 +30,43 @@ func changedRisks(q *inquiry, before replicated.Settings, after *api.Settings) (
 	return risks
 }
 
+// changedGridRisks is changedRisks for grid-long and grid-short. It leaves a note for a risk that is unknown.
+func changedGridRisks(ctx context.Context, q *inquiry, before replicated.Settings, after *api.Settings) (risks []api.GridRisk) {
+	for _, b := range after.Books {
+		former, _ := before.Book(b.Book)
+		if !previews.HasGridRisk(after.Symbol, &b) || !changesRisk(&former, &b) {
+			continue
+		}
+		risk, err := gridRisk(ctx, q, after, &b)
+		q.skip(stopCost, err)
+		if err == nil {
+			risks = append(risks, risk)
+		}
+	}
+	return risks
+}
+
+func gridRisk(ctx context.Context, q *inquiry, s *api.Settings, book *strategy.Settings) (api.GridRisk, error) {
+	market, err := q.market(s.Symbol)
+	if err != nil {
+		return api.GridRisk{}, err
+	}
+	state, _, err := q.st.db.Replicated.Book(ctx, s.Symbol, book.Book)
+	if err != nil {
+		return api.GridRisk{}, err
+	}
+	market.Budget = s.BudgetOf(book).Spendable()
+	return previews.GridRisk(market, book, state.Memory)
+}
+
+// gridRiskWarnings says what the stop of each grid costs.
+func gridRiskWarnings(risks []api.GridRisk) (warnings []string) {
+	for _, r := range risks {
+		warnings = append(warnings, withSubject(r.Symbol+", "+r.Book, []string{r.Cost()})...)
+	}
+	return warnings
+}
+
 // basketRisks is changedRisks for the symbols of a basket.
 func basketRisks(q *inquiry, before, after *replicated.Basket) []api.DealRisk {
 	former, book := before.Book(), after.Book()
@@ -48,7 +85,7 @@ func changesRisk(before, after *strategy.Settings) bool {
 		return after.Status == strategy.On
 	}
 	sameStops := after.StopLoss.Equal(before.StopLoss) && after.TrailingStop.Equal(before.TrailingStop) &&
-		after.TrailingFrom.Equal(before.TrailingFrom)
+		after.TrailingFrom.Equal(before.TrailingFrom) && after.StopPrice.Equal(before.StopPrice)
 	return !sameStops || !after.TakeProfit.Equal(before.TakeProfit) || !changesOnlyExits(*before, *after)
 }
 
