@@ -16,3 +16,12 @@ export const grid = {
     choice("trail_up", "false", "true"),
   ],
 };
+
+/** The grid on a perpetual, in both directions. */
+export const perpetualGrids = ["grid-long", "grid-short"].map((name) => ({
+  name,
+  summary: "Adds to a position in a perpetual at each level of a range",
+  params: [...grid.params.slice(0, 3), param("levels", "count", "10", "2", "50"), grid.params[5]],
+  perpetuals: true,
+  only_perpetuals: true,
+}));

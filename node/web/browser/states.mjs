@@ -11,6 +11,7 @@ import { steps as effects } from "./states/effects.mjs";
 import { steps as grid } from "./states/grid.mjs";
 import { steps as overview } from "./states/overview.mjs";
 import { steps as own } from "./states/own.mjs";
+import { steps as perpetualgrid } from "./states/perpetualgrid.mjs";
 import { steps as perpetuals } from "./states/perpetuals.mjs";
 import { steps as position } from "./states/position.mjs";
 import { steps as reports } from "./states/reports.mjs";
@@ -41,6 +42,7 @@ const views = {
   position,
   dca,
   grid,
+  perpetualgrid,
   own,
   signals,
   sight,

@@ -11,7 +11,6 @@ import { Top } from "./frame/top";
 import { lazy } from "./lazy";
 import { Login } from "./login";
 import { OverviewView } from "./overview";
-import { ResultsView } from "./results/view";
 import { type Route, titleOf } from "./route";
 import { cluster, clustered, connection, moneyName, notice, overview, role, route, session } from "./store";
 import { SymbolView } from "./symbol/view";
@@ -19,6 +18,7 @@ import { SymbolsView } from "./symbols/view";
 import { Button, DialogPlace, Empty, Lines, Notice } from "./ui";
 
 const ReportsView = lazy(() => import("./reports/view").then((m) => m.ReportsView));
+const ResultsView = lazy(() => import("./results/view").then((m) => m.ResultsView));
 const Workbench = lazy(() => import("./workbench").then((m) => m.Workbench));
 
 /** Returns the class of the main element, which lays out the panels of a view, and its content. */

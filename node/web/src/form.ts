@@ -2,7 +2,7 @@
 //
 //   - the budget, the leverage and the exits belong to the form;
 //   - a parameter belongs to its strategy, and so does an exit that the strategy refuses, which only an older book can have;
-//   - a price belongs to its strategy and its symbol.
+//   - a price belongs to its strategy and its symbol, and one that ends a grid also to its direction.
 //
 // The draft is computed from the entries for the chosen strategy and symbol, so nothing is reset when the user chooses others.
 // The fields, the previews, the backtest and the request all take that draft.
@@ -11,7 +11,7 @@ import { useContext, useEffect, useLayoutEffect, useRef, useState } from "preact
 import type { Book, Strategy } from "./api.gen";
 import { Basis } from "./basis";
 import { commonFields, type Draft, differing, ends, type Field, type Rejection, rejectionOf } from "./draft";
-import { isDCA, refusedExits } from "./ownparams";
+import { isDCA, isPerpetualGrid, longGrid, refusedExits, shortGrid } from "./ownparams";
 
 type Texts = Record<string, string>;
 
@@ -43,17 +43,21 @@ export interface Form {
   forget: (fields: Field[]) => void;
 }
 
-/** Returns the name that strategies with the same parameters share: the versions of a script, and both directions of dca. */
-export const familyOf = ({ name }: Strategy) => (isDCA(name) ? "dca" : name.split("@")[0]!);
+/** Returns the name that strategies with the same parameters share: the versions of a script, and both directions of dca or a grid. */
+export function familyOf({ name }: Strategy): string {
+  if (isPerpetualGrid(name)) return longGrid;
+  return isDCA(name) ? "dca" : name.split("@")[0]!;
+}
 
 const priceKey = (symbol: string, name: string) => `${symbol} ${name}`;
-const endKey = (symbol: string, name: string) => `${symbol} exit ${name}`;
+const endKey = (strategy: string, symbol: string, name: string) =>
+  `${symbol} ${strategy === shortGrid ? "short " : ""}exit ${name}`;
 const refusedKey = (name: string) => `refused exit ${name}`;
 
 /** Returns where the entry of a field is stored. */
 function placeOf(f: Field, { strategy, symbol, basket }: Subject): ["shared" | "own", string] {
   if (!commonFields.includes(f)) return ["own", f.unit === "price" ? priceKey(symbol, f.name) : f.name];
-  if (ends.includes(f.name)) return ["own", endKey(symbol, f.name)];
+  if (ends.includes(f.name)) return ["own", endKey(strategy.name, symbol, f.name)];
   return refusedExits(strategy.name, !basket).includes(f.name) ? ["own", refusedKey(f.name)] : ["shared", f.name];
 }
 
@@ -65,7 +69,7 @@ export function ownEntriesOf(b: Book, symbol: string): Texts {
     [priceKey(symbol, name), text],
   ]);
   const exits = Object.entries(b).flatMap(([name, text]) => {
-    if (ends.includes(name)) return [[endKey(symbol, name), text]];
+    if (ends.includes(name)) return [[endKey(b.strategy, symbol, name), text]];
     return refusedExits(b.strategy, true).includes(name) ? [[refusedKey(name), text]] : [];
   });
   return Object.fromEntries([...params, ...exits]);

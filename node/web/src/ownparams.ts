@@ -8,14 +8,27 @@ export const isShortDCA = (strategy: string) => strategy === "dca-short";
 /** Reports whether a strategy is dca, in either direction. */
 export const isDCA = (strategy: string) => strategy === "dca" || isShortDCA(strategy);
 
+/** The two directions of the grid on a perpetual. */
+export const [longGrid, shortGrid] = ["grid-long", "grid-short"];
+
+/** Reports whether a strategy is the grid on a perpetual, in either direction. */
+export const isPerpetualGrid = (strategy: string) => strategy === longGrid || strategy === shortGrid;
+
+/** Reports whether a strategy is a grid, on spot or on a perpetual. */
+export const isGrid = (strategy: string) => strategy === "grid" || isPerpetualGrid(strategy);
+
 /** Reports whether a strategy's take-profit is its parameter profit_target. */
 export const hasProfitTarget = (strategy: string) => isDCA(strategy) || strategy === "naive";
 
 /** The exits that its own take-profit replaces. They are offered only if a running strategy has them. */
 export const replacedExits = ["take_profit", "trailing_from"];
 
+/** The settings that a grid on a perpetual refuses: it would open again what another exit has closed, and its lots are fixed. */
+const notOfPerpetualGrid = [...replacedExits, "stop_loss", "trailing_stop", "take_profit_table", "max_age", "reinvest"];
+
 /** Returns the exits that a new strategy does not take. canEnd says that it trades one spot symbol, and so can have a stop price. */
 export function refusedExits(strategy: string, canEnd: boolean): string[] {
+  if (isPerpetualGrid(strategy)) return notOfPerpetualGrid;
   if (strategy === "grid") return canEnd ? [...replacedExits, "stop_loss", "trailing_stop"] : replacedExits;
   return hasProfitTarget(strategy) ? replacedExits : [];
 }
@@ -66,9 +79,15 @@ export const startsByRSI = (strategy: string, params: Params = {}) => isDCA(stra
 const hasRange = (strategy: string, params: Params) =>
   strategy === "grid" && (isOn(params.lower) || isOn(params.upper));
 
+type Pair = Record<"low" | "high", [name: string, words: string]>;
+
+const gridRange: Pair = { low: ["lower", "the lower price"], high: ["upper", "the upper price"] };
+
 /** The two parameters of a strategy of which the first must be the smaller one, with their names in a sentence. */
-export const orderedParams = new Map<string, Record<"low" | "high", [name: string, words: string]>>([
-  ["grid", { low: ["lower", "the lower price"], high: ["upper", "the upper price"] }],
+export const orderedParams = new Map<string, Pair>([
+  ["grid", gridRange],
+  [longGrid, gridRange],
+  [shortGrid, gridRange],
   ["trend", { low: ["fast", "fast"], high: ["slow", "slow"] }],
   ["reversion", { low: ["buy_below", "buy below"], high: ["sell_above", "sell above"] }],
 ]);
@@ -77,19 +96,27 @@ export const orderedParams = new Map<string, Record<"low" | "high", [name: strin
 export const describesRSI = (strategy: string, name: string) =>
   isDCA(strategy) && (name === "rsi_period" || name === "rsi_minutes");
 
+/** Reports whether a parameter is the width of a grid on a perpetual. Forms need that grid's range, to propose its stop price. */
+export const isReplacedByRange = (strategy: string, name: string) => isPerpetualGrid(strategy) && name === "width";
+
 /** Reports whether a parameter is one of the options of dca or grid, and is not in use. */
 export function isUnused(strategy: string, params: Params, name: string): boolean {
-  if (strategy === "grid") return ["buy_above", "spacing", "trail_up"].includes(name) && !isOn(params[name]);
+  if (isReplacedByRange(strategy, name)) return true;
+  if (isGrid(strategy)) return ["buy_above", "spacing", "trail_up"].includes(name) && !isOn(params[name]);
   if (!isDCA(strategy)) return false;
   if (name === "trail") return !trails(strategy, params);
   if (name === "first_scale") return Number(params.first_scale ?? 1) === 1;
   return name.startsWith("rsi_") && !startsByRSI(strategy, params);
 }
 
+/** Reports whether a strategy needs a price that other strategies can do without. */
+export const isRequired = (strategy: string, name: string) =>
+  isPerpetualGrid(strategy) && ["lower", "upper", "stop_price"].includes(name);
+
 /** Reports whether the value of a parameter matters, given the others. */
 export function hasEffect(strategy: string, params: Params, name: string): boolean {
   if (describesRSI(strategy, name)) return startsByRSI(strategy, params);
-  if (strategy !== "grid") return true;
+  if (strategy !== "grid") return !isReplacedByRange(strategy, name);
   if (name === "width") return !hasRange(strategy, params);
   return name !== "trail_up" || hasRange(strategy, params);
 }

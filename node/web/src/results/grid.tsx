@@ -2,11 +2,11 @@
 
 import * as api from "../api";
 import type { Book, Position } from "../api.gen";
-import { add } from "../decimal";
-import { fixed } from "../format";
+import { fixed, isPerpetual } from "../format";
 import { BuyOrders, buysOf } from "../overview/positions";
 import { isOn } from "../ownparams";
 import { assets, decimalsOf, priceOf, profits, rangeOfBook } from "../prices";
+import { gridProfitOf } from "../profit";
 import { Ladder, openOrders, useRangeCandles } from "../start/ladder";
 import { may } from "../store";
 import { protectedLots } from "../symbol/words";
@@ -23,7 +23,8 @@ export function rangeText(symbol: string, b: Book): string {
 /** held are the positions that hold something. */
 export function GridSummary({ symbol, book, held }: { symbol: string; book: Book; held: Position[] }) {
   const p = profits.value?.find((one) => one.symbol === symbol && one.book === book.book);
-  const { realized = "0", unrealized = "0", cycles = 0 } = p ?? {};
+  const { profit, unrealized, total } = p ? gridProfitOf(p) : { profit: "0", unrealized: "0", total: "0" };
+  const perpetual = isPerpetual(symbol);
   const gain = (amount: string | null) =>
     profits.value && amount ? <Gain amount={amount} asset={assets(symbol)[1]} unit /> : <Nothing />;
   const price = (value = "0") => (Number(value) > 0 ? fixed(Number(value), decimalsOf(symbol)) : <Nothing />);
@@ -31,25 +32,28 @@ export function GridSummary({ symbol, book, held }: { symbol: string; book: Book
     <Section title="Profit and range" count="since the first start of this name" class="whole grid-summary">
       <dl class="figures">
         <Figure name="Grid profit">
-          {gain(realized)} <small class="dim">({fixed(cycles, 0)} closed)</small>
+          {gain(profit)} {!perpetual && <small class="dim">({fixed(p?.cycles ?? 0, 0)} closed)</small>}
         </Figure>
         <Figure name="Unrealized">{gain(unrealized)}</Figure>
-        <Figure name="Total">{gain(unrealized && add(realized, unrealized))}</Figure>
+        {perpetual && <Figure name="Funding">{gain(p?.funding ?? "0")}</Figure>}
+        <Figure name="Total">{gain(total)}</Figure>
         <Figure name="Range">{rangeText(symbol, book) || <Nothing />}</Figure>
         <Figure name="Price">{price(priceOf(symbol))}</Figure>
         <Figure name="Stop price">{price(book.stop_price)}</Figure>
       </dl>
-      {held.length > 0 && <p class="soft">{protectedLots(held)}</p>}
+      {!perpetual && held.length > 0 && <p class="soft">{protectedLots(held)}</p>}
     </Section>
   );
 }
 
-/** The picture of a grid's levels and orders, and the table of its buy orders. positions are those that have not ended. */
+/** The picture of a grid's levels and orders, and on spot the table of its buy orders. positions are those that have not ended. */
 export function GridLevels({ symbol, book, positions }: { symbol: string; book: Book; positions: Position[] }) {
   const { candles } = useRangeCandles(symbol);
+  const perpetual = isPerpetual(symbol);
   const params: Record<string, string> = { ...book.params, ...rangeOfBook(symbol, book.book), trail_up: "0" };
   const ends = [params.lower, params.upper].filter(isOn);
-  const request = { symbol, trading: { strategy: "grid", budget: book.budget, params } };
+  const own = perpetual ? { params: book.params, leverage: book.leverage, stop_price: book.stop_price } : { params };
+  const request = { symbol, trading: { strategy: book.strategy, budget: book.budget, ...own } };
   const preview = useLoaded(ends.length > 0 && may("trade") ? JSON.stringify(request) : null, (signal) =>
     api.previewStop(request, signal),
   );
@@ -57,7 +61,7 @@ export function GridLevels({ symbol, book, positions }: { symbol: string; book: 
   const buys = buysOf(positions).sort((a, b) => Number(b.order.price) - Number(a.order.price));
   return (
     <>
-      <Section title="Levels" class="levels">
+      <Section title="Levels" class={perpetual ? "levels whole" : "levels"}>
         <Ladder
           symbol={symbol}
           candles={candles}
@@ -66,9 +70,11 @@ export function GridLevels({ symbol, book, positions }: { symbol: string; book: 
           stop={Number(book.stop_price ?? 0)}
         />
       </Section>
-      <Section title="Buy orders" count={buys.length} class="grid-orders">
-        <BuyOrders buys={buys} ofSymbol />
-      </Section>
+      {!perpetual && (
+        <Section title="Buy orders" count={buys.length} class="grid-orders">
+          <BuyOrders buys={buys} ofSymbol />
+        </Section>
+      )}
     </>
   );
 }

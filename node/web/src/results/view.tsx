@@ -1,6 +1,7 @@
 // The results of a strategy, a basket or a portfolio: how it is doing, and whether that is what its backtest does.
 
 import { useEffect, useMemo } from "preact/hooks";
+import { isGrid } from "../ownparams";
 import { OpenPositions } from "../positions";
 import { pauseOf, profits } from "../prices";
 import { reword } from "../wording";
@@ -105,7 +106,7 @@ export function ResultsView({ book, symbol }: { book: string; symbol?: string | 
         {live.busy && <Loading />}
         {r && !r.live && <Empty title="Nothing was traded or held in this period" />}
       </section>
-      {symbol && settings?.strategy === "grid" && (
+      {symbol && settings && isGrid(settings.strategy) && (
         <>
           <GridSummary symbol={symbol} book={settings} held={open} />
           {(settings.status === "on" || positions.length > 0) && (

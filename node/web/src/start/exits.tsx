@@ -3,7 +3,7 @@
 import { useRef } from "preact/hooks";
 import type { ScriptExits, Strategy } from "../api.gen";
 import { type Draft, ends, exits, type Field, faultOf } from "../draft";
-import { isOn, refusedExits } from "../ownparams";
+import { isOn, isPerpetualGrid, refusedExits } from "../ownparams";
 import { useLoaded } from "../workbench/load";
 import * as requests from "../workbench/requests";
 
@@ -27,12 +27,13 @@ export function useScriptExits(s: Strategy, d: Draft, present?: ScriptExits, sou
 
 /**
  * Returns the exits that a form offers. One that a new strategy does not take is among them once it has had a value.
- * canEnd says that the strategy trades one spot symbol.
+ * canEnd says that the strategy trades one spot symbol, or is a grid on a perpetual.
  */
 export function useOfferedExits(d: Draft, canEnd: boolean): Field[] {
   const seen = useRef<string[]>([]);
   const refused = refusedExits(d.strategy, canEnd);
-  seen.current = refused.filter((name) => seen.current.includes(name) || isOn(d.common[name]));
+  const possible = isPerpetualGrid(d.strategy) ? [] : refused; // such a grid has never had one
+  seen.current = possible.filter((name) => seen.current.includes(name) || isOn(d.common[name]));
   return exits
     .filter((f) => canEnd || !ends.includes(f.name))
     .filter((f) => !refused.includes(f.name) || seen.current.includes(f.name));

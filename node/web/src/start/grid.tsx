@@ -6,13 +6,14 @@ import type { Candle, GridPreview, PriceRange } from "../api.gen";
 import { afterLoss } from "../budget";
 import { type Draft, fittingBudget, numberOf, rejectionOf, settingsOf, withParams } from "../draft";
 import { change, fixed, percent, rough, sentence } from "../format";
-import { isOn } from "../ownparams";
+import { isOn, isPerpetualGrid } from "../ownparams";
 import { assets, decimalsOf, priceOf, rangeOfBook } from "../prices";
 import { overview } from "../store";
 import { Check } from "../ui";
 import { reword } from "../wording";
 import { useLoaded } from "../workbench/load";
 import { type GridChange, GridForecast, useGridForecast } from "./gridforecast";
+import { GridRiskFigures, riskPause } from "./gridrisk";
 import { Ladder } from "./ladder";
 import type { FieldProps, GroupProps } from "./props";
 import { amountIn, daysOf, rangeCandles } from "./suggestion";
@@ -52,26 +53,31 @@ const fractionIn = (text = "") => Number(numberOf(text, true));
 /** Returns the preview's error for the input of a field, if it is about that one. */
 type ErrorAt = (name: string) => Partial<FieldProps>;
 
-/** children returns the fields of the stop price and the budget. */
+/** children returns the rows with the stop price and the budget. */
 export function GridFields(
   p: GroupProps & GridProps & { lost: string; children: (errorAt: ErrorAt) => ComponentChildren },
 ) {
   const { symbol, draft, input, present } = p;
   const quote = assets(symbol)[1];
+  const perpetual = isPerpetualGrid(draft.strategy);
   const budget = afterLoss(draft, p.lost).common.budget || fittingBudget(overview.value?.account.limits, quote);
   const range = present && rangeOfBook(symbol, present.book);
   const shown = range ? withPresentRange(draft, present, range) : draft;
   const own = draft.common.budget ? p.change.own : undefined; // a budget that is only assumed may not cover the coins
-  const request = { symbol, trading: { ...settingsOf(shown), budget }, ...(own && { own }) };
+  const request = { symbol, trading: { ...settingsOf(shown, symbol), budget }, ...(own && { own }) };
   const { data, error, busy } = useLoaded(
     p.valid ? JSON.stringify(request) : null,
     async (signal) => ({ symbol, ...(await api.previewStop(request, signal)) }),
-    { pause: 300 },
+    { pause: 300, again: () => (perpetual ? riskPause : 0) },
   );
   const rejected = rejectionOf(draft, error);
   const errorAt: ErrorAt = (name) => (rejected?.name === name ? { rejected: rejected.why } : {});
-  const fault = rejected && ["levels", "stop_price", "budget"].includes(rejected.name) ? "" : error;
+  const withErrors = ["levels", "stop_price", "budget", ...(perpetual ? ["take_profit_price"] : [])];
+  const fault = rejected && withErrors.includes(rejected.name) ? "" : error;
   const grid = !error && data?.symbol === symbol ? data.grid : undefined;
+  const risk = grid && data?.grid_risk;
+  const profits =
+    grid && [...new Set([grid.least_profit, grid.most_profit].map((f) => change(Number(f))))].join(" to ");
   // The budget of a new grid can still be empty.
   const sent = draft.common.budget ? p.change : { ...p.change, trading: { ...p.change.trading, budget } };
   const { forecast, doubt, ...dryRun } = useGridForecast(symbol, sent, p.valid && own === p.change.own);
@@ -91,7 +97,7 @@ export function GridFields(
       <small class="dim">
         {p.suggested
           ? `Suggested: the low and the high of the last ${daysOf(recent)}.`
-          : "If both prices are empty, the range follows the market."}{" "}
+          : !perpetual && "If both prices are empty, the range follows the market."}{" "}
         {p.reset && (
           <button type="button" class="link" onClick={p.reset}>
             Use the suggestion
@@ -104,19 +110,21 @@ export function GridFields(
           {sentence(reword(p.candlesError))}
         </small>
       )}
-      <div class="fields">{p.children(errorAt)}</div>
-      <div class="buy-above">
-        <Check checked={buysAbove} set={(on) => p.set(withParams(draft, { buy_above: on ? "1" : "0" }))}>
-          Buy now for the levels above
-        </Check>
-        <small class="dim">
-          A rise then earns too, but a fall{" "}
-          {first && !present
-            ? `to ${fixed(Number(first.fall_to), decimals)} loses ${amount(first.extra_loss)}`
-            : "loses"}{" "}
-          more.
-        </small>
-      </div>
+      {p.children(errorAt)}
+      {!perpetual && (
+        <div class="buy-above">
+          <Check checked={buysAbove} set={(on) => p.set(withParams(draft, { buy_above: on ? "1" : "0" }))}>
+            Buy now for the levels above
+          </Check>
+          <small class="dim">
+            A rise then earns too, but a fall{" "}
+            {first && !present
+              ? `to ${fixed(Number(first.fall_to), decimals)} loses ${amount(first.extra_loss)}`
+              : "loses"}{" "}
+            more.
+          </small>
+        </div>
+      )}
       <section class="levels" aria-label="The grid" aria-busy={busy || dryRun.busy || !p.valid}>
         <Ladder
           symbol={symbol}
@@ -126,7 +134,22 @@ export function GridFields(
           stop={amountIn(draft.common.stop_price)}
         />
         {(fault || doubt) && <small class="warn">{fault ? sentence(reword(fault)) : doubt}</small>}
-        {grid && (
+        {risk && (
+          <>
+            <dl class="pairs small">
+              <GridRiskFigures
+                risk={risk}
+                share={profits!}
+                fee={percent(grid.fee)}
+                exists={Boolean(present)}
+                effect={forecast?.effect}
+                assumed={draft.common.budget ? undefined : budget}
+              />
+            </dl>
+            <Outside grid={grid} last={Number(last)} />
+          </>
+        )}
+        {grid && !perpetual && (
           <>
             <dl class="pairs small">
               {forecast && (
@@ -139,7 +162,7 @@ export function GridFields(
               <dt>Each level buys for</dt>
               <dd>{amount(amountIn(budget) / (grid.lines.length - 1))}</dd>
               <dt>Profit per level after {percent(grid.fee)} fees</dt>
-              <dd>{[...new Set([grid.least_profit, grid.most_profit].map((f) => change(Number(f))))].join(" to ")}</dd>
+              <dd>{profits}</dd>
             </dl>
             <Cautions grid={grid} draft={draft} last={Number(last)} />
           </>
@@ -149,13 +172,17 @@ export function GridFields(
   );
 }
 
+function Outside({ grid, last }: { grid: GridPreview; last: number }) {
+  const side = last < Number(grid.lines[0]) ? "below" : last > Number(grid.lines.at(-1)) && "above";
+  return side ? <small class="warn">The price is {side} the range.</small> : null;
+}
+
 function Cautions({ grid, draft, last }: { grid: GridPreview; draft: Draft; last: number }) {
-  const [lowest, highest, lots] = [Number(grid.lines[0]), Number(grid.lines.at(-1)), grid.lines.length - 1];
-  const outside = last < lowest ? "below" : last > highest && "above";
+  const [lowest, lots] = [Number(grid.lines[0]), grid.lines.length - 1];
   const stop = amountIn(draft.common.stop_price);
   return (
     <>
-      {outside && <small class="warn">The price is {outside} the range.</small>}
+      <Outside grid={grid} last={last} />
       {stop >= lowest && (
         <small class="warn">The stop price is within the range, so the levels below it never buy.</small>
       )}

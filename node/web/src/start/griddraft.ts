@@ -3,6 +3,7 @@
 import type { Candle, Strategy } from "../api.gen";
 import { type Draft, exits, fittingBudget } from "../draft";
 import type { Entered, Form } from "../form";
+import { shortGrid } from "../ownparams";
 import { assets } from "../prices";
 import { overview } from "../store";
 import { affordableLevels, suggest, withValues } from "./suggestion";
@@ -10,14 +11,16 @@ import { affordableLevels, suggest, withValues } from "./suggestion";
 /** The fields that the suggested range fills. */
 const rangeFields = ["lower", "upper", "levels", "stop_price"];
 
-function mostLevelsOf(symbol: string, budget: string | undefined): number {
+function mostLevelsOf(strategy: Strategy, symbol: string, budget: string | undefined): number {
   const quote = assets(symbol)[1];
-  return affordableLevels(budget || fittingBudget(overview.value?.account.limits, quote), quote);
+  const affordable = affordableLevels(budget || fittingBudget(overview.value?.account.limits, quote), quote);
+  return Math.min(affordable, Number(strategy.params.find((f) => f.name === "levels")?.high ?? affordable));
 }
 
 /** Returns the draft of a new grid with the suggestion that fits the user's entries. */
-export function withSuggestion(d: Draft, symbol: string, candles: Candle[], { common, params }: Entered): Draft {
-  return withValues(d, suggest(candles, params, mostLevelsOf(symbol, common.budget)));
+export function withSuggestion(d: Draft, s: Strategy, symbol: string, candles: Candle[], entered: Entered): Draft {
+  const mostLevels = mostLevelsOf(s, symbol, entered.common.budget);
+  return withValues(d, suggest(candles, entered.params, mostLevels, s.name === shortGrid));
 }
 
 /** Returns what the fields and the backtest of a grid know of the suggestion. Only a new grid has one. */
@@ -27,7 +30,7 @@ export function suggestionOf(form: Form, strategy: Strategy, symbol: string, can
   const reset = () => form.forget([...strategy.params, ...exits].filter((f) => rangeFields.includes(f.name)));
   return {
     candles,
-    mostLevels: mostLevelsOf(symbol, form.draft.common.budget),
+    mostLevels: mostLevelsOf(strategy, symbol, form.draft.common.budget),
     /** Whether the range is the suggested one. */
     suggested: offered && !ownRange,
     /** Returns to the suggestion. It is missing while that applies. */

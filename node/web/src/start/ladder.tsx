@@ -3,7 +3,7 @@
 import * as api from "../api";
 import type { Candle, EffectOrder, Position } from "../api.gen";
 import { subtract } from "../decimal";
-import { fixed } from "../format";
+import { fixed, isPerpetual } from "../format";
 import { resting } from "../orders";
 import { decimalsOf, priceOf } from "../prices";
 import { useLoaded } from "../workbench/load";
@@ -56,7 +56,16 @@ export function Ladder({ symbol, candles, lines, orders, stop }: Props) {
         {name} {fixed(price, decimals)}
       </span>
     ) : null;
-  const hidesLowest = stop > 0 && Math.abs(y(stop) - y(lines[0] ?? 0)) < 9; // the two labels would overlap
+  const overlapsStop = (price = 0) => stop > 0 && Math.abs(y(stop) - y(price)) < 9;
+  const endLabel = (price: number | undefined) => !overlapsStop(price) && label(price);
+  // On a perpetual, entries never rest.
+  const key = (side: EffectOrder["side"], kind: string, name: string) =>
+    (!isPerpetual(symbol) || orders.some((o) => o.side === side)) && (
+      <span class="sign">
+        <i class={`key ${kind}`} />
+        {name}
+      </span>
+    );
   return (
     <figure>
       <div class="ladder">
@@ -66,20 +75,14 @@ export function Ladder({ symbol, candles, lines, orders, stop }: Props) {
           {stop > 0 && <path d={`M0 ${y(stop)}H100`} />}
           <polyline points={history.map((price, i) => `${(100 * (i + 1)) / history.length},${y(price)}`).join(" ")} />
         </svg>
-        {label(lines.at(-1))}
-        {!hidesLowest && label(lines[0])}
+        {endLabel(lines.at(-1))}
+        {endLabel(lines[0])}
         {label(stop, "Stop")}
       </div>
       <figcaption class="row dim">
         {recent.length > 0 && <span>Last {daysOf(recent)}</span>}
-        <span class="sign">
-          <i class="key buys" />
-          Buy orders
-        </span>
-        <span class="sign">
-          <i class="key sells" />
-          Sell orders
-        </span>
+        {key("BUY", "buys", "Buy orders")}
+        {key("SELL", "sells", "Sell orders")}
       </figcaption>
     </figure>
   );

@@ -4,10 +4,11 @@ import * as api from "../api";
 import type { BacktestChart, DealRisk, ScriptExits } from "../api.gen";
 import { type Draft, numberOf, settingsOf } from "../draft";
 import { count, isPerpetual, money, percent, rough } from "../format";
-import { isDCA, isOn, trails } from "../ownparams";
+import { isDCA, isOn, isPerpetualGrid, shortGrid, trails } from "../ownparams";
 import { Notice } from "../ui";
 import { useLoaded } from "../workbench/load";
 import { part } from "../workbench/words";
+import { riskPause } from "./gridrisk";
 import { isBuiltIn, resumption, stopOf } from "./plan";
 import { usePlan } from "./purchases";
 
@@ -39,17 +40,20 @@ const winsOf = ({ win, wins_per_stop: wins = 0, quote }: DealRisk) =>
     ? `That is ${wins > 0 ? "as much as" : "less than"} ${count(wins || 1, "win")} of ${money(win, quote)} ${quote} without a safety order.`
     : "A position without a safety order earns nothing after fees.";
 
-/** The node finds the loss of a new built-in strategy on spot, and of dca in a perpetual. Otherwise, and without its answer, all counts as invested. */
+/** The node finds the loss of a new built-in strategy on spot, and of dca or a grid in a perpetual. Otherwise, and without its answer, all counts as invested. */
 export function Loss({ draft, valid, declared, source, fresh, onSignal, symbol, quote, slots, chart }: Props) {
   const [stop, typed] = [stopOf(draft, declared), numberOf(draft.common.budget ?? "")];
   const budget = Number(typed) > 0 ? typed : null;
   const ends = isOn(draft.common.stop_price);
   const hasStop = stop !== null || ends;
   const complete = valid && budget !== null;
-  const asks = complete && hasStop && isBuiltIn(draft) && !source && fresh && !isPerpetual(symbol);
+  const perpetualGrid = isPerpetualGrid(draft.strategy);
+  const newOnSpot = isBuiltIn(draft) && !source && fresh && !isPerpetual(symbol);
+  const asks = complete && hasStop && (newOnSpot || perpetualGrid);
   const request = { symbol, trading: settingsOf(draft, symbol) };
   const fall = useLoaded(asks ? JSON.stringify(request) : null, (signal) => api.previewStop(request, signal), {
     pause: 300,
+    again: () => (perpetualGrid ? riskPause : 0),
   });
   const isDeal = isPerpetual(symbol) && isDCA(draft.strategy);
   const plan = usePlan(symbol, draft, isDeal && complete, slots);
@@ -76,6 +80,22 @@ export function Loss({ draft, valid, declared, source, fresh, onSignal, symbol, 
       </Notice>
     );
   }
+  // The text keeps its length while the node computes, so that nothing moves under the user's finger.
+  const known = (n: number) => (fall.busy ? "…" : amount(n));
+  const [invested, loss] = [Number(fall.data?.invested), Number(fall.data?.loss)];
+  const answered = asks && !fall.error && (invested > 0 || fall.busy);
+  const unanswered = budget === null ? title("stop", 0) : "The stop price limits the loss";
+  const endTitle = answered ? `The stop price costs about ${known(loss)}` : unanswered;
+  if (perpetualGrid) {
+    const move = draft.strategy === shortGrid ? "rise" : "fall";
+    return (
+      <Notice icon="shield" tone="warn" title={endTitle}>
+        {answered && `That is with fees, in a steady ${move} from the present price. `}A gap can liquidate the whole
+        margin{answered && ` of ${known(invested)}`}. Entries need a running node. The stop order does not.
+        <span class="afterwards">At the stop price, the position is closed, and the grid ends.</span>
+      </Notice>
+    );
+  }
   if (isPerpetual(symbol)) {
     const leverage = Number(draft.common.leverage);
     const own = stop !== null && Number(stop) <= 0.5 / leverage;
@@ -92,17 +112,12 @@ export function Loss({ draft, valid, declared, source, fresh, onSignal, symbol, 
       </Notice>
     );
   }
-  // The text keeps its length while the node computes, so that nothing moves under the user's finger.
-  const known = (n: number) => (fall.busy ? "…" : amount(n));
-  const [invested, loss] = [Number(fall.data?.invested), Number(fall.data?.loss)];
-  const answered = asks && !fall.error && (invested > 0 || fall.busy);
   const steadyFall = `That is with fees, in a steady fall with ${known(invested || 0)} invested. A sudden fall${
     draft.strategy === "grid" ? ", or one from higher up in the grid," : ""
   } can cost more.`;
   if (stop === null && ends) {
-    const unknown = budget === null ? title("stop", 0) : "The stop price limits the loss";
     return (
-      <Notice icon="shield" title={answered ? `The stop price costs about ${known(loss)}` : unknown}>
+      <Notice icon="shield" title={endTitle}>
         {answered && steadyFall}
         <span class="afterwards">At that price, everything is sold, and the strategy ends.</span>
       </Notice>

@@ -8,7 +8,7 @@ import type { BacktestChart, BacktestRequest, History, ScriptExits, Warning } fr
 import { plain, token, useChart } from "../chart";
 import { type Draft, ends, fittingBudget, settingsOf, withoutEnds } from "../draft";
 import { assetsOf, change, count, date, dayUS, fixed, sentence } from "../format";
-import { isOn, timeframeOf } from "../ownparams";
+import { isOn, isRequired, timeframeOf } from "../ownparams";
 import { assets } from "../prices";
 import { addProfit } from "../profitchart";
 import { overview } from "../store";
@@ -117,7 +117,8 @@ function Consequences(p: Props & Shares & Basis) {
   const { symbol, draft, valid, changes, source, period, tested } = p;
   const on = p.onSignal ? null : p.on;
   // Without the workbench's period, the prices that end a strategy are meant for today.
-  const dropsEnds = !tested && !period && ends.some((name) => isOn(draft.common[name]));
+  const needsStop = isRequired(draft.strategy, "stop_price");
+  const dropsEnds = !tested && !period && !needsStop && ends.some((name) => isOn(draft.common[name]));
   const settings = settingsOf(tested?.draft ?? (dropsEnds ? withoutEnds(draft) : draft), symbol);
   const note = dropsEnds ? "Tested without the stop price and the take-profit price." : tested?.note;
   const fitting = fittingBudget(overview.value?.account.limits, assetsOf(symbol)[1]);
@@ -138,6 +139,8 @@ function Consequences(p: Props & Shares & Basis) {
   const error = p.failure || test.error || test.data?.findings.find((f) => f.severity === "error")?.message;
   const whole = useMemo(() => test.data && wholeOf(test.data), [test.data]);
   const chart = on && !error && whole?.result.symbol === symbol ? whole : null;
+  // The node can refuse the leverage for the tested range, although it suits the form's.
+  const namesRange = chart || (needsStop && test.error);
   return (
     <>
       <div class="risk">
@@ -153,10 +156,10 @@ function Consequences(p: Props & Shares & Basis) {
         )}
       </div>
       <h3>
-        {(chart && tested?.heading) || "With these settings"}{" "}
+        {(namesRange && tested?.heading) || "With these settings"}{" "}
         <span class="count">{chart && periodName(chart.result.from, chart.result.to)}</span>
       </h3>
-      {chart && note && <small class="dim">{note}</small>}
+      {namesRange && note && <small class="dim">{note}</small>}
       <Gaps gaps={chart?.gaps} />
       {p.onSignal ? (
         <Notice title="No backtest">
@@ -190,6 +193,7 @@ function Backtest({ chart, old }: { chart: BacktestChart; old: boolean }) {
   const r = chart.result;
   const { warnings } = caveatsOf({ ...r, warnings: r.warnings?.map(withoutFitting) ?? [] }, chart.notes);
   const open = chart.basket ? (chart.basket.open_positions ?? 0) : r.open.length;
+  const won = `${fixed(r.won, 0)} of ${fixed(r.cycles, 0)}${open > 0 ? `, ${open} still open` : ""}`;
   const certainty = certaintyOf(r);
   const place = useChart((c) => {
     const { profit, hold } = curvesOf(chart);
@@ -229,11 +233,8 @@ function Backtest({ chart, old }: { chart: BacktestChart; old: boolean }) {
         <dd>{change(Number(r.buy_and_hold_share), 1)}</dd>
         <dt>Max drawdown</dt>
         <dd>{fixed(100 * Number(r.max_drawdown_share), 1)}%</dd>
-        <dt>Positions won</dt>
-        <dd>
-          {fixed(r.won, 0)} of {fixed(r.cycles, 0)}
-          {open > 0 && `, ${open} still open`}
-        </dd>
+        <dt>{r.grid ? "Grid profit" : "Positions won"}</dt>
+        <dd>{r.grid ? change(Number(r.grid.profit) / Number(r.settings.budget), 1) : won}</dd>
       </dl>
       {certainty && <small class="dim">{certainty}</small>}
       <small class="dim">

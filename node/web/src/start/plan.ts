@@ -14,7 +14,7 @@ import type {
 import { compare, sign } from "../decimal";
 import { type Draft, numberOf } from "../draft";
 import { dayUS, isPerpetual } from "../format";
-import { hasProfitTarget, isDCA, isShortDCA, startsByRSI } from "../ownparams";
+import { hasProfitTarget, isDCA, isGrid, isShortDCA, startsByRSI } from "../ownparams";
 
 /** Reports whether b is the book for manual orders. */
 export const byHand = (b: Pick<Book, "strategy">): boolean => b.strategy === "manual";
@@ -44,10 +44,11 @@ export function strategyOf(book: Book, all: Strategy[]): Strategy {
 export const canTrade = (s: Strategy, symbol: string): boolean =>
   Boolean(isPerpetual(symbol) ? s.perpetuals : !s.only_perpetuals);
 
-/** Returns a strategy that a symbol with these books does not have yet, if there is one. With leverage, dca must be the user's choice. */
+/** Returns a strategy that a symbol with these books does not have yet, if there is one. With leverage, dca and the grid must be the user's choice. */
 export function proposed(all: Strategy[], books: Book[], perpetual = false): Strategy {
   const unused = all.filter((s) => !books.some((b) => b.book === s.name));
-  return unused.find((s) => (perpetual ? !isDCA(s.name) : s.name === "dca")) ?? unused[0] ?? all[0]!;
+  const suits = ({ name }: Strategy) => (perpetual ? !isDCA(name) && !isGrid(name) : name === "dca");
+  return unused.find(suits) ?? unused[0] ?? all[0]!;
 }
 
 /** Returns a name, with a number if a book has it already: grid-2. */

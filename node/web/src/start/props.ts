@@ -17,6 +17,8 @@ export interface FieldProps {
   rejected?: string | undefined;
   /** The script's value, if it applies in place of an empty text. */
   script?: string | undefined;
+  /** Whether a price that is usually optional must be entered. */
+  required?: boolean;
   /** Whether percentages below 1 are usual. */
   small?: boolean;
 }

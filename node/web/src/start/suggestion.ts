@@ -4,6 +4,7 @@ import type { Candle } from "../api.gen";
 import { group, trim } from "../decimal";
 import { type Draft, numberOf, withParams } from "../draft";
 import { count } from "../format";
+import { isPerpetualGrid, shortGrid } from "../ownparams";
 
 /** The length of the candles, in minutes. */
 export const candleMinutes = 240;
@@ -14,8 +15,8 @@ export const rangeCandles = 180;
 /** The texts of the fields that have a suggestion. */
 export type Values = Record<"lower" | "upper" | "levels" | "buy_above" | "stop_price", string>;
 
-export const withValues = (d: Draft, { stop_price, ...params }: Values): Draft => ({
-  ...withParams(d, params),
+export const withValues = (d: Draft, { stop_price, buy_above, ...params }: Values): Draft => ({
+  ...withParams(d, isPerpetualGrid(d.strategy) ? params : { ...params, buy_above }),
   common: { ...d.common, stop_price },
 });
 
@@ -43,18 +44,22 @@ export const affordableLevels = (budget: string | undefined, quote: string) =>
 
 const levelsText = (levels: number, most: number) => String(Math.max(2, Math.min(Math.round(levels), most, 100)));
 
+/** Returns the price 5% beyond the end of a range at which a grid loses. */
+export const stopBeyond = ({ lower, upper }: Partial<Values>, short: boolean) =>
+  priceText(short ? 1.05 * amountIn(upper) : 0.95 * amountIn(lower));
+
 /**
  * Completes the values that the user has typed: the low and the high of the latest candles, levels about 1% apart but at most
- * mostLevels, and a stop price 5% below the range.
+ * mostLevels, and a stop price 5% below the range, or above it for a short grid.
  */
-export function suggest(candles: Candle[], own: Partial<Values>, mostLevels: number): Values {
+export function suggest(candles: Candle[], own: Partial<Values>, mostLevels: number, short = false): Values {
   const range = { ...rangeOf(candles.slice(-rangeCandles)), ...own };
   const [lower, upper] = [amountIn(range.lower), amountIn(range.upper)];
   const levels = lower > 0 && upper > lower ? Math.log(upper / lower) / Math.log(1.01) : 10;
   return {
     levels: levelsText(levels, mostLevels),
     buy_above: "1",
-    stop_price: priceText(0.95 * lower),
+    stop_price: stopBeyond(range, short),
     ...range,
   };
 }
@@ -78,8 +83,10 @@ export function fairTest(d: Draft, candles: Candle[], suggested: boolean, mostLe
   const [earlier, first] = [candles.slice(0, -length).slice(-rangeCandles), candles.at(-length)!];
   const scale = Number(first.open) / Number(candles.at(-1)!.close);
   const range = suggested ? rangeOf(earlier) : { lower: priceText(lower * scale), upper: priceText(upper * scale) };
-  const stop_price = priceText((amountIn(d.common.stop_price) * Number(range.lower)) / lower);
-  const take_profit_price = priceText((amountIn(d.common.take_profit_price) * Number(range.upper)) / upper);
+  const [below, above] = [Number(range.lower) / lower, Number(range.upper) / upper];
+  const short = d.strategy === shortGrid;
+  const stop_price = priceText(amountIn(d.common.stop_price) * (short ? above : below));
+  const take_profit_price = priceText(amountIn(d.common.take_profit_price) * (short ? below : above));
   const suggestedLevels = suggested && d.params.levels === suggest(candles, {}, mostLevels).levels;
   const levels = suggestedLevels ? suggest(earlier, {}, mostLevels).levels : d.params.levels!;
   const params = { ...d.params, ...range, levels };

@@ -6,10 +6,11 @@ import { hasMargin } from "../atrisk";
 import { changeBasket } from "../basketsettings";
 import { budgetText } from "../budget";
 import { sign } from "../decimal";
-import { fixed, gain, isPerpetual, rough, sentence, share } from "../format";
+import { fixed, gain, isPerpetual, nothing, rough, sentence, share } from "../format";
 import { holds } from "../orders";
+import { isGrid } from "../ownparams";
 import { assets, pauseOf, statuses } from "../prices";
-import { sumOf } from "../profit";
+import { gridProfitOf, sumOf } from "../profit";
 import { rangeText } from "../results/grid";
 import { backtest, stopItems, strategyItems } from "../start/actions";
 import { changeStrategy, startStrategy } from "../start/open";
@@ -78,8 +79,8 @@ function Card({ symbol, book: b, why, strategy, profit: p, held }: CardProps) {
   const budget = p?.present_budget ?? budgetOfBook(b);
   const part = (amount = "0") => Number(amount) / Number(budget);
   const settings = inPortfolio(b) ? "" : settingsText(b, strategy);
-  const isGrid = b.strategy === "grid";
-  const range = isGrid && rangeText(symbol, b);
+  const grid = isGrid(b.strategy) && p && gridProfitOf(p);
+  const range = isGrid(b.strategy) && rangeText(symbol, b);
   const stop = stopText(b, held, isPerpetual(symbol));
   return (
     <article class="book" aria-label={b.book}>
@@ -121,12 +122,20 @@ function Card({ symbol, book: b, why, strategy, profit: p, held }: CardProps) {
             <dd>{range}</dd>
           </>
         )}
-        {isGrid && total && (
+        {grid && (
           <>
             <dt>Grid profit</dt>
-            <dd>{gain(total.realized, quote)}</dd>
+            <dd>{grid.profit ? gain(grid.profit, quote) : nothing}</dd>
             <dt>Unrealized</dt>
-            <dd>{gain(total.unrealized, quote)}</dd>
+            <dd>{grid.unrealized ? gain(grid.unrealized, quote) : nothing}</dd>
+          </>
+        )}
+        {isPerpetual(symbol) && (
+          <>
+            <dt>Funding</dt>
+            <dd>{gain(p?.funding ?? "0", quote)}</dd>
+            <dt>Leverage</dt>
+            <dd>{b.leverage ?? 1}×</dd>
           </>
         )}
         {p?.present_budget && (
@@ -136,14 +145,6 @@ function Card({ symbol, book: b, why, strategy, profit: p, held }: CardProps) {
               {budgetText(b.budget, p.present_budget, quote)}
               {b.reinvest && ", reinvesting"}
             </dd>
-          </>
-        )}
-        {isPerpetual(symbol) && (
-          <>
-            <dt>Leverage</dt>
-            <dd>{b.leverage ?? 1}×</dd>
-            <dt>Funding</dt>
-            <dd>{gain(p?.funding ?? "0", quote)}</dd>
           </>
         )}
         {held.filter(hasMargin).map((position) => (
@@ -160,7 +161,7 @@ function Card({ symbol, book: b, why, strategy, profit: p, held }: CardProps) {
           </>
         )}
       </dl>
-      {isGrid && held.length > 0 && <small class="dim">{protectedLots(held, true)}</small>}
+      {b.strategy === "grid" && held.length > 0 && <small class="dim">{protectedLots(held, true)}</small>}
       <Buttons symbol={symbol} book={b} holding={held.length} />
     </article>
   );

@@ -4,7 +4,7 @@ import type { Book, Order, Position, PositionOrder, Strategy } from "../api.gen"
 import { sign } from "../decimal";
 import { fieldIn, labelOf, shown } from "../draft";
 import { count, percent, quantity } from "../format";
-import { hasEffect, isOn, isUnused, nameIn } from "../ownparams";
+import { hasEffect, isOn, isPerpetualGrid, isUnused, nameIn } from "../ownparams";
 
 /** Returns the parameters of a book: "15m, fast 48, slow 192". Prices of 0 and unused parameters are left out. */
 export function settingsText(b: Book, s: Strategy): string {
@@ -67,7 +67,10 @@ export function orderState(o: Order, own: PositionOrder | undefined): string {
 }
 
 /** Says what a running strategy does after the user has closed a position. */
-export const nextEntry = (b: Book) =>
-  b.strategy === "grid" && b.params?.buy_above === "1"
+export function nextEntry(b: Book): string {
+  if (isPerpetualGrid(b.strategy))
+    return "After its pause, the grid opens the lots again for all levels that the price has passed. To prevent that, stop the grid.";
+  return b.strategy === "grid" && b.params?.buy_above === "1"
     ? "After its pause, the grid buys this lot again, unless the price is above its level. To prevent that, stop the grid."
     : "The strategy then pauses, as after any exit, before its next entry.";
+}

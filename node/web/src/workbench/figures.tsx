@@ -51,10 +51,19 @@ export function Figures({ result: r }: { result: Result }) {
         {part(Number(r.max_drawdown_share))}
         {heldDrawdown && <small class="dim"> hold {part(Number(heldDrawdown))}</small>}
       </Figure>
-      <Figure name="Positions won">
-        {whole(r.won)} <small class="dim">of {whole(r.cycles)}</small>
-      </Figure>
-      <Figure name="Profit factor">{ratio(r.profit_factor)}</Figure>
+      {r.grid ? (
+        <>
+          <Figure name="Grid profit">{gain(r.grid.profit, quote)}</Figure>
+          <Figure name="Unrealized">{gain(r.grid.unrealized, quote)}</Figure>
+        </>
+      ) : (
+        <>
+          <Figure name="Positions won">
+            {whole(r.won)} <small class="dim">of {whole(r.cycles)}</small>
+          </Figure>
+          <Figure name="Profit factor">{ratio(r.profit_factor)}</Figure>
+        </>
+      )}
       <Figure name="Sharpe ratio">
         {ratio(r.sharpe)}
         {r.buy_and_hold_sharpe && <small class="dim"> hold {ratio(r.buy_and_hold_sharpe)}</small>}

@@ -20,7 +20,7 @@ import {
   withParams,
 } from "../draft";
 import { assetsOf, isPerpetual, rough, sentence } from "../format";
-import { describesRSI, labelIn, startsByRSI } from "../ownparams";
+import { describesRSI, isPerpetualGrid, isReplacedByRange, isRequired, labelIn, startsByRSI } from "../ownparams";
 import { useOfferedExits } from "../start/exits";
 import { FieldInput } from "../start/fields";
 import { may } from "../store";
@@ -32,17 +32,18 @@ import { settingName } from "./words";
 
 export function Settings({ trial: t, search }: { trial: Trial; search: () => void }) {
   const { common, strategy } = t.draft;
-  const params = t.strategy.params.filter(
-    (p) => !describesRSI(strategy, p.name) || startsByRSI(strategy, t.draft.params),
-  );
+  const params = t.strategy.params
+    .filter((p) => !isReplacedByRange(strategy, p.name))
+    .filter((p) => !describesRSI(strategy, p.name) || startsByRSI(strategy, t.draft.params));
   const rejectedAt = ({ name }: Field) => (t.rejected?.name === name ? t.rejected.why : undefined);
   const errorOf = (p: Param) => (t.wants.has(p.name) ? `enter ${t.wants.get(p.name)}` : rejectedAt(p));
-  const offered = useOfferedExits(t.draft, canEnd(t.market.setup));
+  const offered = useOfferedExits(t.draft, canEnd(t.market.setup, strategy));
   const active = exits.filter((f) => /[1-9]/.test(common[f.name]!) && f.name !== "pause");
   const declared = t.preview.data ? t.preview.data.result.settings.script_exits : t.check.data?.exits;
   const amount = numberOf(common.budget!);
   const [, quote] = assetsOf(t.market.setup.symbol);
   const perpetual = isPerpetual(t.market.setup.symbol);
+  const funds = [budget, ...(isPerpetualGrid(strategy) ? [] : [reinvest]), ...(perpetual ? [leverage] : [])];
   const links = may("trade") && (
     <>
       {Object.keys(t.moved).length > 0 && (
@@ -69,6 +70,7 @@ export function Settings({ trial: t, search }: { trial: Trial; search: () => voi
               name={settingName(p.name, strategy)}
               param={fieldIn(strategy, p)}
               error={errorOf(p)}
+              required={isRequired(strategy, p.name)}
               text={t.draft.params[p.name]!}
               set={(text) => t.set(withParams(t.draft, { [p.name]: text }))}
             />
@@ -107,7 +109,7 @@ export function Settings({ trial: t, search }: { trial: Trial; search: () => voi
           <Popover label="Change the budget, the exits and the slippage" class="link end fixed" button="Change">
             {() => (
               <div class="form">
-                {[budget, reinvest, ...(perpetual ? [leverage] : []), ...offered].map((f) => (
+                {[...funds, ...offered].map((f) => (
                   <FieldInput
                     key={f.name}
                     field={f}
@@ -115,6 +117,7 @@ export function Settings({ trial: t, search }: { trial: Trial; search: () => voi
                     text={common[f.name]!}
                     unit={f === budget ? quote : ""}
                     rejected={rejectedAt(f)}
+                    required={isRequired(strategy, f.name)}
                     script={inherited(f, common, declared)}
                     set={(text) => t.set({ ...t.draft, common: withCommon(common, f.name, text) })}
                   />
@@ -139,12 +142,14 @@ function Slider({
   name,
   param: p,
   error,
+  required,
   text,
   set,
 }: {
   name: string;
   param: Param & Field;
   error: string | undefined;
+  required: boolean;
   text: string;
   set: (text: string) => void;
 }) {
@@ -215,7 +220,7 @@ function Slider({
         set={set}
         disabled={disabled}
         errorId={errorId}
-        placeholder={automatic(p) ? "Auto" : ""}
+        placeholder={automatic(p) && !required ? "Auto" : ""}
         class={slides ? "" : "long"}
       />
       {below}

@@ -14,9 +14,10 @@ import {
   withBudget,
 } from "../draft";
 import { warn } from "../effects";
-import { type Entries, familyOf, formOf } from "../form";
+import { type Entered, type Entries, familyOf, formOf } from "../form";
 import { assetsOf, isPerpetual } from "../format";
-import { timeframeOf, usedParams } from "../ownparams";
+import { isPerpetualGrid, shortGrid, timeframeOf, usedParams } from "../ownparams";
+import { stopBeyond } from "../start/suggestion";
 import { may, overview, status } from "../store";
 import { nameOf } from "./catalog";
 import { available, useHistory } from "./history";
@@ -66,6 +67,12 @@ export function useTrial({ id, stored, original }: Subject) {
   const slots = basket ? market.setup.hold : 1;
   const budget = fittingBudget(overview.value?.account.limits, assetsOf(market.setup.symbol)[1], 1 / slots);
   const defaults = withBudget(draftOf(strategy), budget);
+  // A grid on a perpetual needs a stop price. That follows its range until the user enters one.
+  const initial = (entered: Entered) => {
+    if (!isPerpetualGrid(strategy.name)) return defaults;
+    const stop_price = stopBeyond(entered.params, strategy.name === shortGrid);
+    return { ...defaults, common: { ...defaults.common, stop_price } };
+  };
   // The browser keeps the shared entries with the setup, and the strategy's own with its draft.
   const family = familyOf(strategy);
   const entries: Entries = { shared: market.setup.common, own: { [family]: changes.params } };
@@ -74,7 +81,7 @@ export function useTrial({ id, stored, original }: Subject) {
     if (JSON.stringify(shared) !== JSON.stringify(entries.shared)) market.set({ common: shared });
   };
   const formIn = (symbol: string) => {
-    const form = formOf(entries, { strategy, symbol, basket }, () => defaults, save);
+    const form = formOf(entries, { strategy, symbol, basket }, initial, save);
     return { ...form, moved: differing(form.draft.params, defaults.params) as Record<string, string> };
   };
   const { draft, moved, set, forget } = formIn(marketOf(market.setup));
@@ -214,6 +221,6 @@ function useMarket() {
   return { setup, set, data, history, rows: stored.filter(ofKind), lacking, ofKind };
 }
 
-/** Reports whether a backtest is of one spot symbol, and so can have a stop price or a take-profit price. */
-export const canEnd = (setup: { symbol: string; symbols: string[] }) =>
-  setup.symbols.length === 0 && !isPerpetual(setup.symbol);
+/** Reports whether a backtest can have a stop price or a take-profit price: in one spot symbol, or as a grid on a perpetual. */
+export const canEnd = (setup: { symbol: string; symbols: string[] }, strategy: string) =>
+  isPerpetualGrid(strategy) || (setup.symbols.length === 0 && !isPerpetual(setup.symbol));
