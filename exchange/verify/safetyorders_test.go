@@ -278,7 +278,8 @@ func TestQuestionsAboutSafetyOrdersLeaveNothingAfterAnInterrupt(t *testing.T) {
 					f.wantPosition(t, "0")
 					incomplete := verify.PartialSaleResult(f.results) == exchange.PartialSalesIncomplete
 					cutShort := interrupted && !f.asksPartialSales()
-					asExpected := incomplete == interrupted && (verify.SafetyOrderResult(f.results) == exchange.SafetyOrdersIncomplete) == cutShort
+					lacksSafetyOrders := verify.SafetyOrderResult(f.results) == exchange.SafetyOrdersIncomplete
+					asExpected := incomplete == interrupted && lacksSafetyOrders == cutShort
 					if errors.Is(err, context.Canceled) != interrupted || !asExpected || len(f.failed) > 0 {
 						t.Errorf("order %d: error %v after\n%s", nth, err, report)
 					}

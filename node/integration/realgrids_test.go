@@ -216,7 +216,8 @@ func TestAReportBesideThePreviousReleaseLeavesOutTheAnswerForGrids(t *testing.T)
 	inVirtualTime(t, func(t *testing.T) {
 		a := startRealAccount(t, problemCase{nodes: 3, previous: "n1"})
 		r := a.problemRun
-		r.wantAnswer(a.report("passed", "passed", "passed"), "", http.StatusOK, `"safety_orders":"passed"`, "not stored yet", "upgrade node n1")
+		r.wantAnswer(a.report("passed", "passed", "passed"), "", http.StatusOK,
+			`"safety_orders":"passed"`, "not stored yet", "upgrade node n1")
 		if account := string(r.request("GET /account", "", http.StatusOK)); strings.Contains(account, "partial_sales") {
 			t.Errorf("the account is %s", account)
 		}
