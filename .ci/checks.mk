@@ -3,7 +3,7 @@
 .PHONY: format lint-new lint-modules vulnerabilities page-modules page-check race race-packages race-0 race-1 race-2 race-3 fuzz \
   simulate simulate-perpetuals simulate-owner matrix twins tight-money takeover chart-runs released-data seeds seeds-binance seeds-okx seeds-owner seeds-pairs \
   seeds-perpetuals seeds-futures matrix-futures seeds-okx-futures matrix-okx-futures seeds-ladders seeds-okx-ladders matrix-ladders \
-  matrix-single seeds-faults mutants soak lasting crash lasting-faults faults failover \
+  seeds-grids seeds-okx-grids matrix-grids matrix-single seeds-faults mutants soak lasting crash lasting-faults faults failover \
   bench bench-age bench-cost bench-peers uncalled nightly-parts FORCE
 
 # go tool ignores -trimpath, and would compile the standard library again.
@@ -109,7 +109,8 @@ matrix: ## test every protection under every fault, in both protocols, and some 
 
 # The parts of make nightly. The workflow runs each in a job of its own.
 SEED_PARTS := seeds-binance seeds-okx seeds-owner seeds-pairs seeds-perpetuals seeds-futures matrix-futures \
-  seeds-okx-futures matrix-okx-futures seeds-ladders seeds-okx-ladders matrix-ladders matrix-single seeds-faults
+  seeds-okx-futures matrix-okx-futures seeds-ladders seeds-okx-ladders matrix-ladders seeds-grids seeds-okx-grids matrix-grids \
+  matrix-single seeds-faults
 PARTS      := race-packages race-0 race-1 race-2 race-3 fuzz mutants uncalled twins tight-money takeover chart-runs matrix $(SEED_PARTS) faults lasting-faults \
   released-data upgrade-check package-check systemd-check image-check vulnerabilities
 nightly-parts: ## list the parts of make nightly
@@ -122,7 +123,7 @@ released-data: ## trade on with the recorded data of every release, and after 10
 chart-runs: ## send a cluster every run of up to three orders of a chart, in every order of arrival; make check has 20
 	$(GO) test -count=1 -vet=off -timeout 0 ./node/integration -run '^TestLinksReachDifferentNodes' -all-runs
 
-seeds: $(SEED_PARTS) ## run the seeds of make nightly: the next fourteen targets
+seeds: $(SEED_PARTS) ## run the seeds of make nightly: the next seventeen targets
 
 # Each batch has other seeds: $(call batch,40) runs 1 to 40 in the first, and 41 to 80 in the second. The simulation judges the use of
 # its rules only from 40 seeds, and the coverage of stop-losses from 100.
@@ -196,6 +197,18 @@ seeds-ladders seeds-okx-ladders:
 matrix-ladders: ## the exits of these strategies under every fault, at both exchanges
 	$(SIMULATE) -test.run '^TestMatrix$$' -fault '.*' -deals -protocol binance-futures
 	$(SIMULATE) -test.run '^TestMatrix$$' -fault '.*' -deals -protocol okx-futures
+
+seeds-grids: GRIDS = binance-futures
+seeds-okx-grids: GRIDS = okx-futures
+seeds-grids: ## seeds with grid-long and grid-short at Binance's futures, of which some have a random owner
+seeds-okx-grids: ## the same at OKX's
+seeds-grids seeds-okx-grids:
+	$(call batch,160) -grids -protocol $(GRIDS)
+	$(call batch,40) -grids -protocol $(GRIDS) -owner
+
+matrix-grids: ## the exits and limits of these strategies under every fault, at both exchanges
+	$(SIMULATE) -test.run '^TestMatrix$$' -fault '.*' -grids -protocol binance-futures
+	$(SIMULATE) -test.run '^TestMatrix$$' -fault '.*' -grids -protocol okx-futures
 
 matrix-single: ## every protection on a single node, with a full, slow or locked disk and repeated restarts
 	$(SIMULATE) -test.run '^TestMatrix$$' -single -fault '.*'

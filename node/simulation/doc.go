@@ -310,6 +310,27 @@
 //
 // From 40 seeds on, additions in both directions, resting sales and stops must have filled.
 //
+// # Grids on perpetuals
+//
+// With -grids and a futures account, grid-long and grid-short trade. A seed draws their ranges, levels, budgets, leverages and ending
+// prices. During the faults, prices swing through the ranges, and gap beyond several lines, the ends and liquidation prices. Afterwards
+// they move without faults, and then pass an end. In every eighth seed, a position begins the faults with nearly all of its 50 entries.
+//
+// With -owner, the user also changes budgets, ranges, leverages and stop prices, and stops, finishes and starts grids, during the faults
+// and after them (grid_owner_test.go). Such a history does not shrink. TestMatrix has the rows in matrix_grids_test.go.
+//
+// The rules for ladders apply, except adds-at-level. The further ones are in grid_rules_test.go and grids_test.go:
+//
+//   - within-range, lots-once: an entry leaves no more lots than there are levels, or lines that a recent trade has passed.
+//   - adds-while-on: a grid adds nothing after a stop, a finish or its stop price, until it is started.
+//   - sells-at-line, stop-at-price: a resting sale has the price of a line, and no stop is looser than the stop price.
+//   - follows-price: once the faults have ended, a position has the size that its price asks for. It may be smaller only with tight
+//     money, or in the hour after OKX has refused its stop.
+//   - ends-at-price: the stop price and the take-profit price close the position for good, and nothing else ends a grid.
+//
+// From 40 seeds on, grids must have added several lots at once, sold parts in both ways, and reached both ends. They must also have
+// closed a position after 50 entries, or with -owner have got each command during a position.
+//
 // # Mutants
 //
 // A mutant is a deliberate bug that shows that a rule can fail. The lists are in mutants_list_test.go and the files whose names end

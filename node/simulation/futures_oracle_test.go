@@ -42,7 +42,8 @@ type contracts struct {
 	exits     map[string]exitFill // the latest of each of the cluster's orders, by client id
 	shared    bool                // the user has traded
 
-	ladder      *ladder // nil unless dca trades it
+	ladder      *ladder    // nil unless dca or a grid trades it
+	grid        *gridState // nil unless a grid does
 	stops       []*stopOrder
 	entries     map[positionID]entryState
 	contested   []*contestedEntry
@@ -181,6 +182,9 @@ func (a *futuresAccount) record(e sim.JournalEntry) {
 	a.followContests(c, &e)
 	if c.ladder != nil {
 		a.followLadder(c, &e, own)
+	}
+	if c.grid != nil {
+		a.followGrid(c, &e, own)
 	}
 }
 

@@ -31,7 +31,9 @@ func (r *perpetualRun) prepareFutures() (stop func()) {
 		if isForced(&e) || e.Event == sim.JournalFunding {
 			r.checks(checkertest.Rule(e.Event))
 		}
-		if id, err := trader.ParseOrderID(e.ClientOrderID); err == nil && id.Side == exchange.Buy && e.Event == sim.JournalOrder {
+		id, err := trader.ParseOrderID(e.ClientOrderID)
+		isEntry := err == nil && id.Side == exchange.Buy && e.Event == sim.JournalOrder
+		if isEntry && !withGrids() { // their owner changes the leverage, so checkGridEntry applies the rule
 			want := r.tapes[e.Symbol].leverage
 			r.expect(askedLeverage, e.Leverage == want, "%s has the leverage %d, want %d", e.ClientOrderID, e.Leverage, want)
 		}

@@ -144,6 +144,9 @@ func (o *oracle) update() {
 			o.wrong = "rests: the exchange had no order for the coins when the price got there"
 		}
 	}
+	if o.dueAt > 0 && o.keeps != nil && o.held < o.keeps(&o.facts)-0.1 {
+		o.wrong = fmt.Sprintf("acts: %.4f coins are left, want %v", o.held, o.keeps(&o.facts))
+	}
 	if !o.hasActed() {
 		o.actedAt = 0
 	} else if o.actedAt == 0 {
@@ -159,6 +162,9 @@ func (o *oracle) isDue() bool {
 }
 
 func (o *oracle) hasActed() bool {
+	if o.keeps != nil {
+		return o.dueAt > 0 && o.held < o.keeps(&o.facts)+0.1
+	}
 	if o.forbids == nil {
 		isClosed := !o.holds() || o.reopens && o.actedAt > 0
 		return o.dueAt > 0 && isClosed && (!o.ends || o.buying() == 0)

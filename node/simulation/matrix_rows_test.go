@@ -11,15 +11,16 @@ type protection struct {
 
 	direction direction // of a perpetual; empty for spot
 
-	script      string // buys the coins; holdScript by default
-	replacement string // the script's next version; the same rules by default
-	exits       string // the last line of all its versions
-	weighted    bool   // a portfolio buys the coins instead
-	grid        fields // the parameters of a grid that buys them instead
-	deal        fields // the parameters of dca, which buys them instead
-	settings    fields // of the book
-	limits      fields // of the cluster
-	assetLimits fields // of the quote asset
+	script      string     // buys the coins; holdScript by default
+	replacement string     // the script's next version; the same rules by default
+	exits       string     // the last line of all its versions
+	weighted    bool       // a portfolio buys the coins instead
+	grid        fields     // the parameters of a grid that buys them instead
+	deal        fields     // the parameters of dca, which buys them instead
+	scaling     *gridTerms // of a grid on a perpetual, which buys them instead
+	settings    fields     // of the book
+	limits      fields     // of the cluster
+	assetLimits fields     // of the quote asset
 
 	prepare func(*cell)       // after the purchase
 	later   func(*cell)       // after the backup, before the faults
@@ -28,10 +29,11 @@ type protection struct {
 
 	// due reports whether the protection has to act. For a limit, the default is that it forbids the user's order.
 	due       func(*facts) bool
-	rests     bool   // it is an order at the exchange, so it needs no node
-	ends      bool   // it ends the strategy, which must cancel its buy orders and place no more
-	reopens   bool   // the strategy opens its next position at once
-	announced string // a regular expression for an alert that must follow when it has acted
+	keeps     func(*facts) float64 // returns the coins that must stay; nil: all are sold
+	rests     bool                 // it is an order at the exchange, so it needs no node
+	ends      bool                 // it ends the strategy, which must cancel its buy orders and place no more
+	reopens   bool                 // the strategy opens its next position at once
+	announced string               // a regular expression for an alert that must follow when it has acted
 
 	// A row with forbids is a limit: from the trigger on, the user keeps trying to buy. All other rows must sell.
 	forbids   func(*facts, buyOrder) bool
@@ -47,6 +49,7 @@ type protection struct {
 type pricePath struct {
 	atClose, afterClose float64 // around the next close of a candle
 	trigger             float64
+	forbidden           float64 // once a limit has refused an order
 }
 
 // fields is a JSON object.

@@ -48,8 +48,8 @@ func TestMatrix(t *testing.T) {
 			fmt.Print(r.timeline)
 		}
 		if failed := r.failure(); failed != "" {
-			fmt.Printf("%s\n    replay: go test ./node/simulation -run 'TestMatrix$' -v -logs -distance %v -protocol %s -single=%t -deals=%t -fault '%s', and -row NAME for one cell\n",
-				failed, *distance, protocol, p.single, *deals, p.faultNames())
+			fmt.Printf("%s\n    replay: go test ./node/simulation -run 'TestMatrix$' -v -logs -distance %v -protocol %s -single=%t -deals=%t -grids=%t -fault '%s', and -row NAME for one cell\n",
+				failed, *distance, protocol, p.single, *deals, *grids, p.faultNames())
 			t.Fail()
 		}
 	}
@@ -69,6 +69,9 @@ func matrixPlans() (plans []matrixPlan) {
 	if withLadders() {
 		all, columns = ladderRows(), ladderFaults()
 	}
+	if withGrids() {
+		all, columns = gridRows(), ladderFaults()
+	}
 	if *single {
 		columns = singleFaults
 	}
@@ -82,6 +85,9 @@ func matrixPlans() (plans []matrixPlan) {
 		default:
 			groups[0] = append(groups[0], p)
 		}
+	}
+	if withGrids() {
+		groups = append(slices.Collect(slices.Chunk(groups[0], gridsInRun)), groups[1:]...)
 	}
 	for _, rows := range groups {
 		for _, f := range columns {

@@ -54,6 +54,10 @@ func (c *cell) start() {
 		c.startDeal(settings)
 		return
 	}
+	if c.scaling != nil {
+		c.startGrid(settings)
+		return
+	}
 	if c.grid != nil {
 		maps.Copy(settings, fields{"status": "on", "strategy": "grid", "params": c.grid})
 	} else {
@@ -153,6 +157,11 @@ func (c *cell) use(ctx context.Context) {
 		c.observe(func() { c.attempts = append(c.attempts, c.now) })
 		answer := c.tryOrder()
 		c.observe(func() { c.answer, c.refused = answer, c.refused || c.dueAt > 0 && c.matches(c.refusal, answer) })
+		var tempts bool
+		c.observe(func() { tempts = c.refused && c.prices.forbidden != 0 && c.price != c.prices.forbidden })
+		if tempts {
+			c.move(c.prices.forbidden)
+		}
 	}
 }
 

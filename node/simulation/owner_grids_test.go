@@ -16,7 +16,7 @@ import (
 	"hedgehog/strategy/trader"
 )
 
-var grids = flag.Bool("grids", false, "with -owner: trade grids with buy_above, spacing and trail_up, and set prices that end a strategy")
+var grids = flag.Bool("grids", false, "with a futures account: trade grid-long and grid-short; with -owner on spot: trade grids with buy_above, spacing and trail_up, and set prices that end a strategy")
 
 // endHolds: once the stop price or the take-profit price is reached, only buy orders that the log had before a node could hear of it
 // reach the exchange. They fill only until their cancellation can arrive, or while a fault keeps the nodes from cancelling.

@@ -92,6 +92,8 @@ func expectedRules() []checkertest.Rule {
 		return crashRules
 	case *withCharts:
 		return chartRules
+	case withGrids():
+		return gridSeedRules()
 	case *owner && *patient:
 		return []checkertest.Rule{forecastHolds, forecastHolds + " (orders in flight)", concernsComplete, dryRunIsDry}
 	case *owner && *ownCoins:
