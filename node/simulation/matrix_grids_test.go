@@ -20,8 +20,10 @@ func gridRows() (rows []protection) {
 	below := func(price float64) func(*facts) bool { return func(f *facts) bool { return f.price <= price } }
 	above := func(price float64) func(*facts) bool { return func(f *facts) bool { return f.price >= price } }
 	exits := []protection{
-		{name: "grid stop price", scaling: &usual, later: (*cell).tightenStopPrice, prices: pricePath{trigger: 92.5}, due: below(93),
-			rests: true, ends: true},
+		{name: "grid stop price", scaling: &usual, prices: pricePath{trigger: 91.5}, due: below(92), rests: true, ends: true},
+		// A restore keeps the tighter order, but loses the setting. The next position then has the former stop price.
+		{name: "grid nearer stop price", scaling: &usual, later: (*cell).tightenStopPrice, prices: pricePath{trigger: 92.5}, due: below(93),
+			rests: true, reopens: true},
 		{name: "grid stop after an addition", scaling: &usual, prices: pricePath{atClose: 93.9, trigger: 91}, due: below(92),
 			rests: true, ends: true},
 		{name: "grid take-profit price", scaling: &withTakeProfit, prices: pricePath{trigger: 105}, due: above(104), ends: true},

@@ -209,8 +209,9 @@ func (o *oracle) record(e sim.JournalEntry) {
 func (o *oracle) noteLost(order sentOrder, usersCoins bool) {
 	quantity, _ := strconv.ParseFloat(order.Sz, 64) // a sale has one
 	o.observe(func() {
-		others := usersCoins || (o.held-quantity)*o.price >= 5 || o.buying() > 0
-		if order.sells() && !order.replaces && o.direction == "" && others && o.lostAt == 0 {
+		others := usersCoins || (o.held-quantity)*o.price >= 5 || o.buying() > 0 || o.keeps != nil
+		canOversell := o.direction == "" || o.keeps != nil && order.limit // a perpetual's other exits only close it
+		if order.sells() && !order.replaces && canOversell && others && o.lostAt == 0 {
 			o.lostAt = o.now
 		}
 	})
@@ -228,6 +229,7 @@ func (o *oracle) hidesWait(alerts []line) string {
 		return l.at <= o.lostAt+actBound && o.matches("SYMBOL.* is unprotected until", l.text)
 	}
 	switch {
+	case o.direction != "": // its stop rests meanwhile, by stopStays
 	case !o.waitShown:
 		return fmt.Sprintf("shown: the position waits for a sale that was lost at %.1f, but is not shown as unprotected", o.lostAt.Seconds())
 	case !slices.ContainsFunc(alerts, warns):
