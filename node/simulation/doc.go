@@ -326,7 +326,7 @@
 //   - sells-at-line, stop-at-price: a resting sale has the price of a line, and no stop is looser than the stop price.
 //   - follows-price: once the faults have ended, a position has the size that its price asks for. It may be smaller only with tight
 //     money, or in the hour after OKX has refused its stop.
-//   - ends-at-price: the stop price and the take-profit price close the position for good, and nothing else ends a grid.
+//   - ends-at-price: the stop price and the take-profit price close the position for good. Otherwise, only the user ends a grid.
 //
 // From 40 seeds on, grids must have added several lots at once, sold parts in both ways, and reached both ends. They must also have
 // closed a position after 50 entries, or with -owner have got each command during a position.

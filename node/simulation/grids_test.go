@@ -42,7 +42,7 @@ func withGrids() bool { return *grids && onFutures() }
 const (
 	// followsPrice: a grid that is on holds the lots that the price asks for, and their stop.
 	followsPrice checkertest.Rule = "follows-price"
-	// endsAtPrice: the stop price and the take-profit price close the position for good, and nothing else ends a grid.
+	// endsAtPrice: the stop price and the take-profit price close the position for good. Otherwise, only the user ends a grid.
 	endsAtPrice checkertest.Rule = "ends-at-price"
 )
 
@@ -296,7 +296,7 @@ func (r *gridRun) restart(symbol string) {
 	r.venue.futures.withGrid(symbol, func(c *contracts) {
 		present = c.grid.present()
 		low, high := c.ladder.pricesSince(0)
-		mayHaveEnded = slices.ContainsFunc(c.grid.since(0), func(t gridTerms) bool {
+		mayHaveEnded = c.ladder.userClosed != 0 || slices.ContainsFunc(c.grid.since(0), func(t gridTerms) bool {
 			a, b := t.direction.mirror(low), t.direction.mirror(high)
 			return min(a, b) <= t.stop || t.takeProfit > 0 && max(a, b) >= t.takeProfit
 		})
@@ -367,7 +367,7 @@ func (r *gridRun) sizeFault(symbol string, spare int) (fault string) {
 	terms, price, mayLack := r.termsOf(symbol), r.priceOf(symbol), r.mayLackLots(symbol)
 	r.venue.futures.withGrid(symbol, func(c *contracts) {
 		small, large, held, lots := terms, terms, math.Abs(c.own), terms.passed(price)
-		small.budget -= c.grid.lost
+		small.budget -= budgetStep * terms.budget * math.Ceil(c.grid.lost/(budgetStep*terms.budget))
 		if held > 0 { // a position keeps its leverage
 			small.leverage, large.leverage = min(terms.leverage, c.grid.leverage), max(terms.leverage, c.grid.leverage)
 		}
@@ -386,8 +386,12 @@ func (r *gridRun) sizeFault(symbol string, spare int) (fault string) {
 	return fault
 }
 
-// minimumOrder is more than the smallest value of an order.
-const minimumOrder = 6
+const (
+	// minimumOrder is more than the smallest value of an order.
+	minimumOrder = 6
+	// budgetStep is the part of a budget to which the losses that reduce it are rounded up.
+	budgetStep = 0.01
+)
 
 func (s *stopOrder) isLooser(t gridTerms) bool {
 	return t.direction.sign()*(s.StopPrice.InexactFloat64()-t.stopPrice()) < -tolerance
