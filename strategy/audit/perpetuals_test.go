@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"hedgehog/exchange"
+	"hedgehog/exchange/decimal"
 	"hedgehog/strategy"
 	"hedgehog/strategy/audit"
 )
@@ -84,6 +85,44 @@ func TestPositionIsComparedWithTheExchanges(t *testing.T) {
 		found := audit.Check(f.Reading)
 		if (len(found) == 0) != (tt.want == "") || len(found) > 0 && (found[0].Kind != audit.Positions || !strings.Contains(found[0].Reason, tt.want)) {
 			t.Errorf("%+v: found %+v", tt, found)
+		}
+	}
+}
+
+func TestOnlyADifferenceThatOutlastsTheFillsOfAGridLasts(t *testing.T) {
+	for name, tt := range map[string]struct {
+		there        exchange.Position
+		held         string
+		trades, want bool
+	}{
+		"a sale during each reading":     {exchange.Position{Size: amount("11")}, "10", true, false},
+		"a purchase during each reading": {exchange.Position{Size: amount("9")}, "10", true, false},
+		"an end during each reading":     {exchange.Position{Size: amount("1")}, "0", true, false},
+		"the user has added":             {exchange.Position{Size: amount("11")}, "10", false, true},
+		"the user has opened":            {exchange.Position{Size: amount("1")}, "0", false, true},
+		"cross margin during trades":     {exchange.Position{Size: amount("10"), Cross: true}, "10", true, true},
+		"early liquidation during them":  {exchange.Position{Size: amount("10"), Liquidation: amount("95")}, "10", true, true},
+	} {
+		r := new(audit.Report)
+		for i := range 3 {
+			f := newFixture()
+			f.addPerpetual(false, "100")
+			delete(f.Markets, "LTCUSDT")
+			tt.there.Symbol = "LTCUSDT.P"
+			f.Account.Traits.SharedPosition = true
+			f.Account.Open, f.Account.Positions = f.Account.Open[1:], []exchange.Position{tt.there}
+			m := f.Markets["LTCUSDT.P"]
+			p := m.Books[0].Positions[0]
+			m.Traded, p.Held = true, amount(tt.held)
+			if roundTrips := decimal.NewFromInt(int64(i)); tt.trades {
+				p.Bought, p.Sold = p.Bought.Add(roundTrips), roundTrips
+				m.Cash = roundTrips
+			}
+			f.Time = readAt + exchange.Micros(i)*audit.Every
+			r = r.Follow(f.Reading)
+		}
+		if len(r.Findings) != 1 || (len(r.Lasting()) == 1) != tt.want {
+			t.Errorf("%s: found %+v, of which %d last", name, r.Findings, len(r.Lasting()))
 		}
 	}
 }

@@ -60,12 +60,25 @@ func checkPositions(r *Reading) (found []Finding) {
 		default:
 			continue
 		}
-		if f.Key = "position " + symbol; p != nil { // a fill between the two readings must not look like the previous one
-			f.Key += fmt.Sprint(" ", p.Number, " ", size)
-		}
+		f.Key = m.positionKey(symbol, p, f.Amount)
 		found = append(found, f)
 	}
 	return found
+}
+
+// positionKey returns the key of a finding about a perpetual whose size at the exchange is off by an amount. p is nil if no book holds any.
+//
+// The account is read before the books, so a fill in between is a difference. The next reading can have another one at the same size, since
+// a grid returns to its sizes. So the key changes with each booked fill. A real difference still lasts, because it stops all entries.
+func (m *Market) positionKey(symbol string, p *strategy.Position, amount decimal.Decimal) string {
+	switch {
+	case p == nil:
+		return fmt.Sprint("position ", symbol, " none ", m.Cash)
+	case amount.IsZero(): // its margin is wrong, whatever it trades
+		return fmt.Sprint("position ", symbol, " ", p.Number)
+	default:
+		return fmt.Sprint("position ", symbol, " ", p.Number, " ", p.Held, " ", p.Bought)
+	}
 }
 
 // hasStopFor reports whether a stop of the cluster would reduce a position of the account. The exchange's list can lack a new one.
