@@ -35,6 +35,9 @@ func (st *Settings) checkEntries(ctx context.Context, q *inquiry, c entryChange)
 	if err := checkLeverage(ctx, st.db.Replicated, c.after); err != nil {
 		return err
 	}
+	if err := st.checkGridLimit(ctx, q, &c); err != nil {
+		return err
+	}
 	if c.after.Strategy == manual.Name { // CheckPurchase judges its orders
 		return nil
 	}
