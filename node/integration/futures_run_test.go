@@ -32,6 +32,9 @@ type contracts struct {
 	t        *testing.T
 	attached bool // entries carry their stops
 	adds     bool // positions may have additions; see checkDeal
+	// profitRounding is how far an exported profit may be from the journal's. After partial sales at an average price with many places,
+	// the export carries the rounding over, so that its sum is exact.
+	profitRounding decimal.Decimal
 
 	mu      sync.Mutex
 	entries []sim.JournalEntry

@@ -81,7 +81,7 @@ func (r *problemRun) checkTaxExport(from, to exchange.Micros) (sum decimal.Decim
 		rows, warnings := exportRows(r.t, r.nodes["n1"], api.ExportQuery{Kind: "fills", Format: format, FromUS: from, ToUS: to})
 		var got []string
 		got, sum = exportedFlows(rows, at)
-		if !slices.Equal(got, want) {
+		if !slices.EqualFunc(got, want, r.contracts.sameFlow) {
 			r.t.Errorf("%s has %q with the warnings %q, want %q", format, got, warnings, want)
 		}
 		isByUser := func(e sim.JournalEntry) bool { return !strings.Contains(unescaped(e.ClientOrderID), "-0-") }
@@ -91,6 +91,17 @@ func (r *problemRun) checkTaxExport(from, to exchange.Micros) (sum decimal.Decim
 		}
 	}
 	return sum
+}
+
+// sameFlow reports whether two of the cashFlows are equal, but for c.profitRounding.
+func (c *contracts) sameFlow(a, b string) bool {
+	const kind, amount = 2, 3
+	x, y := strings.Fields(a), strings.Fields(b)
+	off := decimal.RequireFromString(x[amount]).Sub(decimal.RequireFromString(y[amount])).Abs()
+	if x[kind] == "profit" && !off.GreaterThan(c.profitRounding) {
+		x[amount] = y[amount]
+	}
+	return slices.Equal(x, y)
 }
 
 // cashFlows returns the changes of the wallet during a period, sorted. to is 0 for no end.

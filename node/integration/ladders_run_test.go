@@ -57,6 +57,15 @@ func withLadders(t *testing.T, settings string, test func(*ladderRun)) {
 
 // open starts a cluster, and returns when its first deal rests.
 func (v ladderVariant) open(t *testing.T, p problemCase, settings string) *ladderRun {
+	r := v.startCluster(t, p)
+	r.request("POST /symbols/start", fmt.Sprintf(`{"symbols":[%q],"store":false,"trading":{"strategy":%q,"budget":"%d","leverage":%d%s}}`,
+		future, v.strategy(), ladderBudget, ladderLeverage, settings), http.StatusOK)
+	r.awaitDeal(1)
+	return r
+}
+
+// startCluster starts a cluster that trades nothing yet.
+func (v ladderVariant) startCluster(t *testing.T, p problemCase) *ladderRun {
 	passFullHour()
 	p.futures, p.adds = true, true
 	p.okx = v.okx
@@ -66,9 +75,6 @@ func (v ladderVariant) open(t *testing.T, p problemCase, settings string) *ladde
 		r.sign = -1
 	}
 	t.Cleanup(func() { r.received("") }) // logs the alerts
-	r.request("POST /symbols/start", fmt.Sprintf(`{"symbols":[%q],"store":false,"trading":{"strategy":%q,"budget":"%d","leverage":%d%s}}`,
-		future, v.strategy(), ladderBudget, ladderLeverage, settings), http.StatusOK)
-	r.awaitDeal(1)
 	return r
 }
 
@@ -214,9 +220,12 @@ type journalDeal struct {
 	open    map[string]sim.JournalEntry // orders, by client id
 }
 
-func dealOf(journal []sim.JournalEntry) journalDeal {
+func dealOf(journal []sim.JournalEntry, symbol string) journalDeal {
 	d := journalDeal{open: make(map[string]sim.JournalEntry)}
 	for _, e := range journal {
+		if e.Symbol != symbol {
+			continue
+		}
 		if e.Event == sim.JournalOrder {
 			d.open[e.ClientOrderID] = e
 		} else if e.Event != sim.JournalReject && e.Status.Done() {
@@ -238,10 +247,12 @@ func dealOf(journal []sim.JournalEntry) journalDeal {
 	return d
 }
 
-func (r *ladderRun) deal() journalDeal {
+func (r *ladderRun) deal() journalDeal { return r.dealIn(future) }
+
+func (r *ladderRun) dealIn(symbol string) journalDeal {
 	r.contracts.mu.Lock()
 	defer r.contracts.mu.Unlock()
-	return dealOf(r.contracts.entries)
+	return dealOf(r.contracts.entries, symbol)
 }
 
 func (c *contracts) length() int {
@@ -298,7 +309,7 @@ func (c *contracts) checkDeal(e *sim.JournalEntry) {
 	if foreign != nil {
 		return
 	}
-	d := dealOf(c.entries)
+	d := dealOf(c.entries, e.Symbol)
 	isEntry := e.Event == sim.JournalOrder && !e.ReduceOnly
 	hasLeg := func(fill sim.JournalEntry) bool {
 		other, _ := trader.ParseOrderID(unescaped(fill.ClientOrderID)) // the user's have no number

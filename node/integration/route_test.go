@@ -29,6 +29,7 @@ const (
 	routeNoStopLists routeMode = "no lists of stops" // requests for the open stops of futures get status 500
 	routeNoCandles   routeMode = "no candles"        // requests for candles get status 500
 	routeNoBalance   routeMode = "no balance"        // requests for the balance of futures get no answer
+	routeSlowAccount routeMode = "slow account"      // answers with all positions of futures take two seconds more
 	routeLosesOrders routeMode = "loses orders"      // market orders for futures get status 503, and never arrive
 	routeCoolingOff  routeMode = "cooling-off"       // entries of futures are refused for the account's cooling-off period
 )
@@ -43,6 +44,8 @@ type exchangeRoute struct {
 	lists   atomic.Int64 // requests for open orders
 	// leverages counts the requests that set a leverage.
 	leverages atomic.Int64
+	// limited counts the requests that the exchange has refused for a rate limit.
+	limited atomic.Int64
 
 	mu    sync.Mutex
 	mode  routeMode
@@ -141,7 +144,14 @@ func (r *exchangeRoute) RoundTrip(request *http.Request) (*http.Response, error)
 	case r.is(routeRejected) && request.URL.Query().Has("signature"):
 		return refuse(http.StatusUnauthorized, `{"code":-2015,"msg":"Invalid API-key, IP, or permissions for action."}`)
 	}
-	return r.Transport.RoundTrip(request)
+	response, err := r.Transport.RoundTrip(request)
+	if err == nil && response.StatusCode == http.StatusTooManyRequests {
+		r.limited.Add(1)
+	}
+	if r.is(routeSlowAccount) && listsAllPositions(request) {
+		time.Sleep(2 * time.Second)
+	}
+	return response, err
 }
 
 type routedConn struct {
@@ -167,4 +177,9 @@ func (c routedConn) Write(p []byte) (int, error) {
 // isEntry reports whether a request opens a position at Binance's futures.
 func isEntry(request *http.Request) bool {
 	return request.Method == http.MethodPost && request.URL.Path == "/fapi/v1/order" && !request.URL.Query().Has("reduceOnly")
+}
+
+func listsAllPositions(request *http.Request) bool {
+	query := request.URL.Query()
+	return strings.Contains(request.URL.Path, "/position") && !query.Has("symbol") && !query.Has("instId")
 }
