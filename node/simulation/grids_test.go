@@ -357,7 +357,7 @@ func (r *gridRun) awaitSizes(spare int) {
 			time.Sleep(500 * time.Millisecond)
 		}
 		if fault != "" {
-			r.must(fmt.Errorf("%s: at %.3f, %s %s", followsPrice, r.now().Seconds(), symbol, fault))
+			r.recorder.addViolation(string(followsPrice), "at %.3f: %s %s", r.now().Seconds(), symbol, fault)
 		}
 	}
 }
