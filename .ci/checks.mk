@@ -209,6 +209,7 @@ seeds-grids seeds-okx-grids:
 matrix-grids: ## the exits and limits of these strategies under every fault, at both exchanges
 	$(SIMULATE) -test.run '^TestMatrix$$' -fault '.*' -grids -protocol binance-futures
 	$(SIMULATE) -test.run '^TestMatrix$$' -fault '.*' -grids -protocol okx-futures
+	$(GO) test -count=1 -vet=off -timeout 0 ./strategy/trader -run '^TestPerpetualGridsAgree' -seeds 6000
 
 matrix-single: ## every protection on a single node, with a full, slow or locked disk and repeated restarts
 	$(SIMULATE) -test.run '^TestMatrix$$' -single -fault '.*'

@@ -106,7 +106,7 @@ func (s *Signalled) skip(reason string, n int) {
 	}
 }
 
-// count counts a signal that has its fate. entry is the action that begins a deal.
+// count counts a signal whose status is final. entry is the action that begins a deal.
 func (s *Signalled) count(r *portfolio.Record, entry string) {
 	switch {
 	case r.Fate == portfolio.Done && r.Action == entry:

@@ -59,8 +59,8 @@ func (r *signalledRun) message(action string, fields ...string) string {
 	return fmt.Sprintf(`{"request_id":"%d","symbol":FIRST,"action":%q%s}`, r.sent, action, strings.Join(slices.Insert(fields, 0, ""), ","))
 }
 
-// deliver sends a message until a node has stored it, and compares its fate with those that it may have.
-func (r *signalledRun) deliver(message string, fates ...portfolio.Fate) (a api.SignalAnswer) {
+// deliver sends a message until a node has stored it, and compares its status with the allowed ones.
+func (r *signalledRun) deliver(message string, allowed ...portfolio.Fate) (a api.SignalAnswer) {
 	r.t.Helper()
 	var status int
 	var text []byte
@@ -73,15 +73,15 @@ func (r *signalledRun) deliver(message string, fates ...portfolio.Fate) (a api.S
 	} else if err := json.Unmarshal(text, &a); err != nil {
 		r.t.Fatal(err)
 	}
-	if !slices.Contains(fates, a.Fate) {
-		r.t.Fatalf("%s: status %d: %s, want %s", message, status, text, fates)
+	if !slices.Contains(allowed, a.Fate) {
+		r.t.Fatalf("%s: status %d: %s, want %s", message, status, text, allowed)
 	}
 	return a
 }
 
-func (r *signalledRun) signal(action string, fate portfolio.Fate, fields ...string) api.SignalAnswer {
+func (r *signalledRun) signal(action string, want portfolio.Fate, fields ...string) api.SignalAnswer {
 	r.t.Helper()
-	return r.deliver(r.message(action, fields...), fate)
+	return r.deliver(r.message(action, fields...), want)
 }
 
 // traded returns the journal's fills, such as "BUY 100, SELL 102".
@@ -198,10 +198,10 @@ func TestDealsOnSignals(t *testing.T) {
 		{"an exit and an entry come in one second, and their copies in the next", "binance", oneSafetyOrder, func(r *signalledRun) {
 			r.signal("enter_long", accepted)
 			r.wantFills(soon, "BUY 100")
-			for _, fate := range []portfolio.Fate{accepted, unchanged} {
+			for _, want := range []portfolio.Fate{accepted, unchanged} {
 				second := timeNow()
-				r.signal("exit_long", fate, second)
-				r.signal("enter_long", fate, second)
+				r.signal("exit_long", want, second)
+				r.signal("enter_long", want, second)
 				time.Sleep(time.Second)
 			}
 			r.wantFills(time.Minute, "BUY 100, SELL 100, BUY 100")

@@ -173,15 +173,15 @@ func (p *play) wantReason(r portfolio.Record, want string) {
 	}
 }
 
-// want compares the fates of all signals, and what they ask of A.
-func (p *play) want(fates string, signal strategy.Signal) {
+// want compares the statuses of all signals, and what they ask of A.
+func (p *play) want(statuses string, signal strategy.Signal) {
 	p.t.Helper()
 	var got []string
 	for n := range len(p.records) {
 		got = append(got, string(p.records[int64(n+1)].Fate))
 	}
-	if strings.Join(got, " ") != fates || p.state.Signal("A") != signal {
-		p.t.Errorf("fates %q, and A has %s; want %q and %s\n%+v", got, p.state.Signal("A"), fates, signal, p.records)
+	if strings.Join(got, " ") != statuses || p.state.Signal("A") != signal {
+		p.t.Errorf("statuses %q, and A has %s; want %q and %s\n%+v", got, p.state.Signal("A"), statuses, signal, p.records)
 	}
 }
 
@@ -191,7 +191,7 @@ func TestRules(t *testing.T) {
 		name     string
 		strategy string
 		play     func(*play)
-		fates    string
+		statuses string
 		signal   strategy.Signal
 	}{
 		{"nothing opens without an entry", "dca", func(p *play) { p.enter("B"); p.wantOpening("A", false) }, "accepted", wait},
@@ -412,7 +412,7 @@ func TestRules(t *testing.T) {
 		t.Run(tt.name, func(t *testing.T) {
 			p := newPlay(t, tt.strategy)
 			tt.play(p)
-			p.want(tt.fates, tt.signal)
+			p.want(tt.statuses, tt.signal)
 		})
 	}
 }
@@ -449,7 +449,7 @@ func TestExitWithAMinimumProfit(t *testing.T) {
 	// The deal has one coin for 100. An earlier one has earned 10, which does not count.
 	for _, tt := range []struct {
 		price, minimum string
-		fate           portfolio.Fate
+		status         portfolio.Fate
 		reason         string
 	}{
 		{"101.11", "0.01", portfolio.Accepted, ""},
@@ -465,13 +465,13 @@ func TestExitWithAMinimumProfit(t *testing.T) {
 		p.at(60)
 		p.price = tt.price
 		p.wantReason(p.exit("A", from(tt.minimum)), tt.reason)
-		if tt.fate == portfolio.Accepted {
+		if tt.status == portfolio.Accepted {
 			p.want("done done accepted", strategy.SignalExit)
 			continue
 		}
 		p.price = "200"
 		p.at(120)
-		p.want("done done "+string(tt.fate), strategy.SignalWait)
+		p.want("done done "+string(tt.status), strategy.SignalWait)
 		if r := p.exit("A", sentAt(59)); r.Fate != portfolio.Accepted {
 			t.Errorf("an earlier exit without a minimum is %s", r.Fate)
 		}

@@ -128,7 +128,7 @@ func check(r *portfolio.Record) string {
 	}
 }
 
-// judge carries out a valid signal, and returns its first fate with the reason.
+// judge applies a valid signal, and returns its initial status and the reason.
 func (s *State) judge(r *received) (portfolio.Fate, string) {
 	own, other, closing := portfolio.Long, portfolio.Short, exchange.Sell
 	otherExit := ExitShort
@@ -237,8 +237,8 @@ func (s *State) exit(m *Member, r *received) (portfolio.Fate, string) {
 		return portfolio.Refused, r.symbol + " was stopped, and keeps its deal: sell it with 'hedgehog position close'"
 	}
 	if sells && r.MinProfit != nil {
-		if fate, reason := m.checkProfit(r, &totals); fate != "" {
-			return fate, reason
+		if status, reason := m.checkProfit(r, &totals); status != "" {
+			return status, reason
 		}
 	}
 	if sells || m.Entry != nil || m.Lasts {
@@ -276,7 +276,7 @@ func (s *State) close(m *Member, r *portfolio.Record, sent exchange.Micros, isOp
 	return portfolio.Accepted, ""
 }
 
-// checkProfit returns the fate of an exit whose deal has not reached its minimum profit, and otherwise "".
+// checkProfit returns the status of an exit whose deal is below its minimum profit, or "" if it may sell.
 func (m *Member) checkProfit(r *received, totals *strategy.Totals) (portfolio.Fate, string) {
 	if r.arrival.Price.IsZero() {
 		return portfolio.Refused, "min_profit needs the price of " + r.symbol + ", which is not known now: send the exit again"

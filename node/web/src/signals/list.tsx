@@ -40,7 +40,7 @@ export function SignalList({
       {describe(r)} {r.ignored && <span class="warn">(ignored: {r.ignored.join(", ")})</span>}
     </>
   );
-  const fate = (r: SignalRecord) => (
+  const statusCell = (r: SignalRecord) => (
     <>
       <b class={tones[r.fate]}>{r.fate}</b>{" "}
       {byAsset(r.traded ?? {}, b.quote, (q) => (sign(q) > 0 ? "+" : "") + quantity(q))}{" "}
@@ -64,7 +64,7 @@ export function SignalList({
             { head: "Received", main: true, cell: (r) => stamp(r.received_us, now.value) },
             { head: "From", wide: true, cell: (r) => r.source.replace("_", " ") },
             { head: "Signal", class: "prose", cell: request },
-            { head: "Status", class: "prose", cell: fate },
+            { head: "Status", class: "prose", cell: statusCell },
           ]}
         />
       ) : signals.error ? (

@@ -92,6 +92,5 @@ func countGrids(settings []replicated.Settings) int {
 }
 
 func runsPerpetualGrid(book strategy.Settings) bool {
-	definition, err := builtin.Find(book.Strategy)
-	return err == nil && definition.Scales() && book.Status == strategy.On
+	return builtin.Scales(&book) && book.Status == strategy.On
 }
