@@ -145,6 +145,7 @@ func TestFuturesGridContinuesAfterARestore(t *testing.T) {
 			backupLacks(func(*problemRun) { lost(r) })(r.problemRun)
 			userResumes(r.problemRun)
 			time.Sleep(trader.RecoverAfter + 20*time.Second)
+			r.wantRealized()
 			r.visit(98.1, 95.9, 91.9, 94.1)
 			r.wantFills("+5 at 99.0, " + lostFills + ", -1 at 98.0, +1 at 95.9, +2 at 91.9, -1 at 94.0")
 			r.finish()
@@ -197,9 +198,16 @@ func TestFiguresOfAFuturesGridEqualTheJournalAcrossAReopening(t *testing.T) {
 func (r *futuresGridRun) wantRealized() {
 	r.t.Helper()
 	time.Sleep(65 * time.Second) // until the bills are read
-	var total decimal.Decimal
+	var total, held, average decimal.Decimal
 	for _, e := range r.contracts.of(sim.JournalFill) {
 		total = total.Sub(signedBy(e.Side, e.Quantity).Mul(e.Price)).Sub(e.Commission)
+		if !e.ReduceOnly {
+			average = average.Mul(held).Add(e.Price.Mul(e.Quantity)).Div(e.Position.Abs())
+		}
+		held = e.Position.Abs()
+	}
+	if got, _ := r.openPositions()[0].FillPrices(); !got.Round(6).Equal(average.Round(6)) {
+		r.t.Errorf("the average price is %s, want %s", got, average)
 	}
 	for _, e := range r.contracts.of(sim.JournalFunding) {
 		total = total.Add(e.Funding)

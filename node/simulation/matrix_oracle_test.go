@@ -210,7 +210,7 @@ func (o *oracle) noteLost(order sentOrder, usersCoins bool) {
 	quantity, _ := strconv.ParseFloat(order.Sz, 64) // a sale has one
 	o.observe(func() {
 		others := usersCoins || (o.held-quantity)*o.price >= 5 || o.buying() > 0 || o.keeps != nil
-		canOversell := o.direction == "" || o.keeps != nil && order.limit // a perpetual's other exits only close it
+		canOversell := o.direction == "" || o.keeps != nil // a grid keeps its other lots, and other exits only close a perpetual
 		if order.sells() && !order.replaces && canOversell && others && o.lostAt == 0 {
 			o.lostAt = o.now
 		}

@@ -234,6 +234,9 @@ func (b *Book) bookFill(p *position, bill *exchange.Bill) {
 		b.ledger.requestStop()
 	}
 	b.ledger.setExit(p, exit, nil)
+	if bill.Liquidation { // the price may have recovered while no node ran
+		b.ledger.endAt(bill.Fill.Price)
+	}
 	o := b.executor.force(p, upTo(bill.Fill, closed))
 	o.Forced = forcedBy(bill)
 	b.orderEnded(p, o)

@@ -391,3 +391,47 @@ func TestStopHasTheQuantityThatASaleOfAGridLeaves(t *testing.T) {
 		}
 	})
 }
+
+func TestDelayedSaleOfAGridSoldItsLotsBelowTheirLevels(t *testing.T) {
+	eachLadder(t, perpetualGrids, func(l *ladder) {
+		l.adds("0.99")
+		l.losesNext = func(r exchange.OrderRequest) bool { return r.ReduceOnly && r.Type == exchange.Market }
+		l.moves("1.085")
+		l.sells() // three more lots are due
+		if l.lost == "" || l.Position(0).HasDueSale() {
+			l.t.Fatalf("the lost sale is %q; want one that is no due exit", l.lost)
+		}
+		l.moves("1.021")
+		l.runs(3 * exchange.Minute)
+		l.wantLots(4)
+		l.wantOneStop()
+	})
+}
+
+func TestGridResumedAfterALiquidationBeyondItsStopPrice(t *testing.T) {
+	eachLadder(t, perpetualGrids, func(l *ladder) {
+		l.adds("0.99")
+		l.runs(5 * second)
+		fill := exchange.Fill{TradeID: 70, Side: l.terms.Mirror(exchange.Sell), Price: l.mirror("0.5"), Quantity: l.size, Time: l.now}
+		l.size = decimal.Zero
+		l.now += second
+		l.readsBills(&exchange.Bill{ID: 70, Time: fill.Time, Liquidation: true, Fill: &fill})
+		l.wantEnded(strategy.EndedAtStop)
+	})
+}
+
+func TestLargerStepSizeFrozeAGrid(t *testing.T) {
+	eachLadder(t, perpetualGrids, func(l *ladder) {
+		l.adds("1.03")
+		l.wantLots(3)
+		l.setRules(func(s *exchange.Symbol) { s.Filters.StepSize = amount("10") })
+		l.runs(5 * second)
+		for range 2 {
+			if len(l.resting(exchange.Limit)) != 1 {
+				l.t.Fatalf("no sale rests for %s (%s)", l.size, l.Blockers())
+			}
+			l.sells()
+		}
+		l.adds("0.97")
+	})
+}

@@ -9,12 +9,13 @@ import (
 
 // A strategy decides from the latest candle, so a signal can be over before its sale has succeeded. The planner therefore stores
 // each market sale in the position, and repeats it until it is done: after a refusal, on another node, and without the strategy.
-// Manual orders are not repeated, and a portfolio's tasks are stored anyway.
+// Manual orders are not repeated, and a portfolio's tasks are stored anyway. A grid's sale follows from the price, so it ends
+// when the price returns.
 
 // keepDue stores the market sales among the targets of a position. It returns the targets, or the due sales alone if the
 // targets lack one of them.
 func (pl *planner) keepDue(p *position, targets []strategy.TargetOrder) []strategy.TargetOrder {
-	if !pl.retryOrders || pl.followTasks {
+	if !pl.retryOrders || pl.followTasks || pl.reopens {
 		return targets
 	}
 	pl.dropDone(p)

@@ -26,8 +26,8 @@ type purchase struct {
 // recall returns the memory for a position, and whether it differs from the stored one.
 func (g *contracts) recall(stored any, p *strategy.Position) (h holding, changed bool) {
 	h, _ = stored.(holding)
-	onStep := h.Lot.Sign() > 0 && g.symbol.FloorQuantity(h.Lot).Equal(h.Lot) // the exchange can change its step size
-	if h.Settings != g.settings || !onStep {
+	h.Lot = g.symbol.FloorQuantity(h.Lot) // the exchange can change its step size
+	if h.Settings != g.settings || h.Lot.Sign() <= 0 {
 		h.Settings, h.Lot = g.settings, g.newLot()
 		changed = true
 	}

@@ -107,7 +107,8 @@ func (g *contracts) sale(p *strategy.Position, price, sold decimal.Decimal) (t s
 	t = strategy.TargetOrder{Side: exchange.Sell, Short: g.Short}
 	last := p.Last(exchange.Sell, 0)
 	lots := g.wholeLots(p.Held)
-	if lots == len(g.lines)-1 || g.size(lots).Equal(p.Held) {
+	rest := g.symbol.FloorQuantity(p.Held.Sub(g.size(lots))) // after a change of the step size, it can be too small for an order
+	if lots == len(g.lines)-1 || rest.IsZero() && lots > 0 {
 		lots--
 	}
 	if last.Live() && last.Type == exchange.Market {
