@@ -19,5 +19,8 @@ type GridRisk struct {
 
 // Cost says what the stop costs, without a subject or final punctuation.
 func (r *GridRisk) Cost() string {
+	if r.Held.Sign() > 0 {
+		return fmt.Sprintf("with the position that it holds, the stop at %s costs about %s %s", r.Stop, human.Money(r.Loss), r.Quote)
+	}
 	return fmt.Sprintf("from the present price, the stop at %s costs about %s %s", r.Stop, human.Money(r.Loss), r.Quote)
 }

@@ -1,6 +1,7 @@
 package integration_test
 
 import (
+	"encoding/json"
 	"fmt"
 	"math"
 	"net/http"
@@ -9,6 +10,7 @@ import (
 
 	"hedgehog/exchange"
 	"hedgehog/exchange/decimal"
+	"hedgehog/node/api"
 )
 
 // scaledRun is a node that trades a grid with ten levels from 90 to 110. Prices are those of ladderRun.
@@ -198,5 +200,79 @@ func TestPerpetualGridsWaitForTheLastNode(t *testing.T) {
 		c.waitForNodes(2)
 		time.Sleep(10 * time.Second)
 		wantAnswers(http.StatusBadRequest, " needs a perpetual") // the next check
+	})
+}
+
+func TestGridSilentlyReopenedWhatAUserHadClosed(t *testing.T) {
+	withScaledGrids(t, func(r scaledRun) {
+		r.change(`"pause":"30s"`, http.StatusOK)
+		p := r.openPositions()[0]
+		position := fmt.Sprintf(`{"symbol":%q,"book":%q,"number":%d`, future, p.Book, p.Number)
+		for field, level := range map[string]float64{"own_stop": 95, "own_target": 103} {
+			answer := r.request("POST /positions/exits", fmt.Sprintf(`%s,%q:"%.4f"}`, position, field, r.priceOf(level)), http.StatusConflict)
+			wantTexts(r.t, string(answer), "--stop-price", "--take-profit-price")
+		}
+		r.request("POST /positions/exits", position+`,"own_stop":"0"}`, http.StatusOK)
+
+		wantTexts(r.t, string(r.request("POST /positions/close", position+"}", http.StatusOK)), "opens a new position after its pause")
+		r.until("the position is closed", 20*time.Second, func() bool { return r.deal().size.IsZero() })
+		r.awaitLots(5, r.lot(scaledBudget, 3))
+	})
+}
+
+// riskAfter returns the risk and the warnings of a change, without making it.
+func (r scaledRun) riskAfter(fields string) (api.GridRisk, string) {
+	r.t.Helper()
+	var dry api.DryRun
+	r.must(json.Unmarshal(r.request("PATCH /dry-run/symbols/"+future, `{"trading":{`+fields+`}}`, http.StatusOK), &dry))
+	if len(dry.GridRisks) != 1 {
+		r.t.Fatalf("%s: got %+v, want one risk", fields, dry)
+	}
+	return dry.GridRisks[0], fmt.Sprint(dry.Warnings)
+}
+
+// lossOf returns what a quantity loses between two levels, with both fees.
+func (r scaledRun) lossOf(quantity, entry, exit float64) float64 {
+	return quantity * (r.sign*(r.priceOf(entry)-r.priceOf(exit)) + ladderFee*(r.priceOf(entry)+r.priceOf(exit)))
+}
+
+func TestRiskOfAChangedGridLeftOutItsPosition(t *testing.T) {
+	withScaledGrids(t, func(r scaledRun) {
+		lot, larger, smaller := r.lot(scaledBudget, 3), r.lot(900, 3), r.lot(scaledBudget, 2)
+		wantLoss := func(fields string, leverage int, loss float64) string {
+			r.t.Helper()
+			risk, warnings := r.riskAfter(fields)
+			if math.Abs(risk.Loss.InexactFloat64()-loss) > 0.01 || risk.Leverage != leverage || risk.First.Lots != 0 {
+				r.t.Errorf("%s: got %+v, want a loss of %.2f at %d×, and no first entry", fields, risk, loss, leverage)
+			}
+			return warnings
+		}
+		r.move(91.8)
+		r.awaitLots(9, lot)
+		time.Sleep(10 * time.Second)
+		held := func(exit float64) float64 { return r.lossOf(5*lot, 99, exit) + r.lossOf(4*lot, 91.8, exit) }
+		wantLoss(`"budget":"900"`, 3, held(86)+r.lossOf(9*(larger-lot), 91.8, 86)+r.lossOf(larger, 90, 86))
+		warnings := wantLoss(`"leverage":2`, 2, held(91.8)+r.lossOf(9*smaller, 91.8, 86)+r.lossOf(smaller, 90, 86))
+		wantTexts(r.t, warnings, "stays closed while a loss limit or a budget limit blocks entries")
+
+		stopAt := func(level float64) string { return fmt.Sprintf(`"leverage":1,"stop_price":"%.4f"`, r.priceOf(level)) }
+		for _, status := range []string{"shutdown", "stopping"} {
+			r.change(`"status":"`+status+`"`, http.StatusOK)
+			time.Sleep(10 * time.Second)
+			wantLoss(stopAt(85.6), 3, held(85.6))
+			wantTexts(r.t, r.change(stopAt(72), http.StatusBadRequest), "keeps leverage 3")
+		}
+	})
+}
+
+func TestBasketOfPerpetualGridsGotMisleadingAdvice(t *testing.T) {
+	withScaledGrids(t, func(r scaledRun) {
+		name := r.openPositions()[0].Book
+		for _, members := range []string{`"top":3`, fmt.Sprintf(`"symbols":[%q]`, future)} {
+			for _, stop := range []string{"", `,"stop_price":"3%"`} {
+				body := fmt.Sprintf(`{%s,"trading":{"strategy":%q,"budget":"1000"%s}}`, members, name, stop)
+				wantTexts(r.t, string(r.request("POST /baskets/grids/start", body, http.StatusBadRequest)), "cannot be a basket")
+			}
+		}
 	})
 }

@@ -16,7 +16,11 @@ func WriteGridRisks(w io.Writer, risks []api.GridRisk) {
 		Sentence(w, "%s in %s, %s, from the present price of %s:", r.Book, r.Symbol, r.Label(), r.Price)
 		Sentence(w, "%s", describeFirstEntry(r))
 		Sentence(w, "A level earns %s %s per round trip, after the taker's fee.", describeLevelProfit(r), r.Quote)
-		Sentence(w, "The stop at %s closes all %d lots, and loses about %s %s.", r.Stop, r.Full.Lots, human.Money(r.Loss), r.Quote)
+		closed := fmt.Sprintf("all %d lots", r.Full.Lots)
+		if r.Held.Sign() > 0 { // it need not consist of whole lots
+			closed = fmt.Sprint(r.Full.Quantity, " ", r.Base)
+		}
+		Sentence(w, "The stop at %s closes %s, and loses about %s %s.", r.Stop, closed, human.Money(r.Loss), r.Quote)
 		if r.Liquidation.IsZero() {
 			Sentence(w, "No price liquidates the position.")
 		} else {
@@ -29,6 +33,9 @@ func WriteGridRisks(w io.Writer, risks []api.GridRisk) {
 }
 
 func describeFirstEntry(r *api.GridRisk) string {
+	if r.Held.Sign() > 0 {
+		return fmt.Sprintf("It holds %s %s now, and a lot is %s %[2]s.", r.Held, r.Base, r.Lot)
+	}
 	verb, waitsFor := "buys", "below "+r.Lines[len(r.Lines)-2].String()
 	if r.Short {
 		verb, waitsFor = "sells short", "above "+r.Lines[1].String()

@@ -51,18 +51,33 @@ func gridRisk(ctx context.Context, q *inquiry, s *api.Settings, book *strategy.S
 	if err != nil {
 		return api.GridRisk{}, err
 	}
-	state, _, err := q.st.db.Replicated.Book(ctx, s.Symbol, book.Book)
+	state, positions, err := q.st.db.Replicated.Book(ctx, s.Symbol, book.Book)
 	if err != nil {
 		return api.GridRisk{}, err
 	}
 	market.Budget = s.BudgetOf(book).Spendable()
-	return previews.GridRisk(market, book, state.Memory)
+	return previews.GridRisk(market, book, state.Memory, heldPosition(positions))
 }
 
-// gridRiskWarnings says what the stop of each grid costs.
+// heldPosition returns the position of a book in a perpetual that holds something, or nil.
+func heldPosition(positions []*strategy.Position) *strategy.Position {
+	for _, p := range positions {
+		if p.End == 0 && p.Held.Sign() > 0 {
+			return p
+		}
+	}
+	return nil
+}
+
+// gridRiskWarnings says what the stop of each grid costs, and that a limit can prevent a reopening.
 func gridRiskWarnings(risks []api.GridRisk) (warnings []string) {
 	for _, r := range risks {
-		warnings = append(warnings, withSubject(r.Symbol+", "+r.Book, []string{r.Cost()})...)
+		texts := []string{r.Cost()}
+		if r.Reopens {
+			texts = append(texts, "the grid first closes its position, which realizes its profit or loss. "+
+				"It stays closed while a loss limit or a budget limit blocks entries: see 'hedgehog limits'")
+		}
+		warnings = append(warnings, withSubject(r.Symbol+", "+r.Book, texts)...)
 	}
 	return warnings
 }

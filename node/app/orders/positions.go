@@ -3,6 +3,7 @@ package orders
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 
 	"hedgehog/exchange"
@@ -14,6 +15,7 @@ import (
 	"hedgehog/node/trading"
 	"hedgehog/storage/replicated"
 	"hedgehog/strategy"
+	"hedgehog/strategy/builtin"
 	"hedgehog/strategy/builtin/manual"
 	"hedgehog/strategy/caution"
 	"hedgehog/strategy/portfolio"
@@ -42,12 +44,16 @@ func (m *Manual) ClosePosition(ctx context.Context, p api.PositionRequest) (api.
 func (m *Manual) reboughtWarnings(ctx context.Context, p api.PositionRequest) []string {
 	s, err := m.db.Settings(ctx, p.Symbol)
 	b, _ := s.Book(p.Book)
-	if err != nil || b.Status != strategy.On || !caution.BuysAbove(&b) {
+	if err != nil || b.Status != strategy.On || !caution.BuysAbove(&b) && !builtin.Scales(&b) {
 		return problems.NotChecked("whether the strategy buys again", err)
 	}
 	when := "after its pause"
 	if b.Pause == 0 {
 		when = "at once"
+	}
+	if builtin.Scales(&b) {
+		return []string{fmt.Sprintf("The grid opens a new position %s, with a lot for each level that the price has passed. "+
+			"To prevent that, run 'hedgehog trade stop %s --book %s'.", when, p.Symbol, p.Book)}
 	}
 	return []string{fmt.Sprintf("With buy_above, the grid buys this lot again %s, unless the price is above its level. "+
 		"To prevent that, run 'hedgehog trade stop %s --book %s'.", when, p.Symbol, p.Book)}
@@ -80,6 +86,9 @@ func (m *Manual) reducePosition(ctx context.Context, p api.PositionRequest) (api
 	})
 }
 
+var errGridExits = errors.New("the grid would open again what an own stop or target has closed: " +
+	"use --stop-price or --take-profit-price of 'hedgehog trade settings'")
+
 // SetOwnExits sets the own stop and target of a position.
 func (m *Manual) SetOwnExits(ctx context.Context, r api.OwnExitsRequest) (api.Position, error) {
 	if r.Stop == nil && r.Target == nil {
@@ -93,6 +102,10 @@ func (m *Manual) SetOwnExits(ctx context.Context, r api.OwnExitsRequest) (api.Po
 		p := api.PositionRequest{Symbol: r.Symbol, Book: r.Book, Number: r.Number}
 		var described api.Position // with the change, since the trader can end right after it
 		changed, err := m.changeHere(ctx, p, "change", func(b trader.Control, now exchange.Micros) error {
+			setsPrice := r.Stop != nil && !r.Stop.IsZero() || r.Target != nil && !r.Target.IsZero()
+			if setsPrice && builtin.Scales(new(b.Settings())) {
+				return errGridExits
+			}
 			err := b.SetOwnExits(now, r.Number, r.Stop, r.Target)
 			if position := b.Position(r.Number); err == nil && position != nil {
 				described.StopPrice, described.TargetPrice, described.Warnings = b.DescribeOwnExits(now, position)

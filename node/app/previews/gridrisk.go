@@ -19,14 +19,14 @@ func HasGridRisk(symbol string, book *strategy.Settings) bool {
 	return exchange.IsPerpetual(symbol) && builtin.Scales(book)
 }
 
-// GridRisk returns what grid-long or grid-short risks from the market's price, with its Budget. memory is that of the book, and may
-// be empty.
-func GridRisk(m strategy.Market, book *strategy.Settings, memory []byte) (api.GridRisk, error) {
+// GridRisk returns what grid-long or grid-short risks from the market's price, with its Budget. memory and held are those of the book,
+// and may be nil.
+func GridRisk(m strategy.Market, book *strategy.Settings, memory []byte, held *strategy.Position) (api.GridRisk, error) {
 	definition, err := builtin.Find(book.Strategy)
 	if err != nil {
 		return api.GridRisk{}, err
 	}
-	outlook, err := grid.OutlookOf(definition, m, book, memory)
+	outlook, err := grid.OutlookOf(definition, m, book, memory, held)
 	if err != nil {
 		return api.GridRisk{}, err
 	}
@@ -37,7 +37,7 @@ func GridRisk(m strategy.Market, book *strategy.Settings, memory []byte) (api.Gr
 func previewContracts(c *backtest.Config, price decimal.Decimal) (api.StopPreview, error) {
 	market := marketAt(c, price)
 	market.Budget = c.Settings.Budget
-	risk, err := GridRisk(market, &c.Settings, nil)
+	risk, err := GridRisk(market, &c.Settings, nil, nil)
 	if err != nil {
 		return api.StopPreview{}, fmt.Errorf("%w: %w", service.ErrSettings, err)
 	}

@@ -9,7 +9,7 @@ import (
 	"hedgehog/strategy"
 )
 
-// Outlook is what a grid on a perpetual buys, earns and loses if it starts at a price, and that price then moves steadily to its stop.
+// Outlook is what a grid on a perpetual buys, earns and loses if the price moves steadily to its stop, with the position that it holds.
 // Quantities are in the base asset. Amounts are in the quote asset, and include the taker's fee, but neither funding nor slippage.
 type Outlook struct {
 	strategy.Terms
@@ -19,13 +19,17 @@ type Outlook struct {
 	Lines []decimal.Decimal `json:"lines"`
 	// The quantity of a level.
 	Lot decimal.Decimal `json:"lot"`
-	// The first entry, which is for the levels that the price has passed. It has no lots if there are none.
+	// What the grid holds already. Missing if it holds nothing.
+	Held decimal.Decimal `json:"held,omitzero"`
+	// Whether the grid first closes that position, because it has another leverage or direction.
+	Reopens bool `json:"reopens,omitempty"`
+	// The first entry, which is for the levels that the price has passed. It has no lots if there are none, or the grid holds something.
 	First HeldLots `json:"first"`
-	// The position after the last level.
+	// The position at the stop: after the last level, or what a stopped or finishing grid holds.
 	Full HeldLots `json:"full"`
-	// The stop price.
+	// The stop price, or the nearer stop of the position that a stopped or finishing grid holds.
 	Stop decimal.Decimal `json:"stop"`
-	// What the stop loses.
+	// What the stop loses, counted from the average price of the position.
 	Loss decimal.Decimal `json:"loss"`
 	// The liquidation price after the last level. Missing if no price liquidates the position.
 	Liquidation decimal.Decimal `json:"liquidation,omitzero"`
@@ -44,7 +48,8 @@ type HeldLots struct {
 
 // OutlookOf returns the outlook of Long or Short with some settings, or the error that a start would get. The market's Budget is
 // the present one. stored is the memory of a running grid, which keeps its lot unless the settings resize it, and may be empty.
-func OutlookOf(d *strategy.Definition, m strategy.Market, s *strategy.Settings, stored []byte) (Outlook, error) {
+// held is its position, or nil.
+func OutlookOf(d *strategy.Definition, m strategy.Market, s *strategy.Settings, stored []byte, held *strategy.Position) (Outlook, error) {
 	if m.Price.Sign() <= 0 {
 		return Outlook{}, errors.New("the symbol has no price")
 	}
@@ -66,36 +71,72 @@ func OutlookOf(d *strategy.Definition, m strategy.Market, s *strategy.Settings, 
 	memory, _ := d.DecodeMemory(stored) // another strategy's counts as none
 	kept, _ := g.recall(memory, new(strategy.Position))
 	g.lot = kept.Lot
-	return g.outlook(m, s), nil
+	if held == nil {
+		held = new(strategy.Position)
+	}
+	return g.outlook(m, s, *held), nil
 }
 
-func (g *contracts) outlook(m strategy.Market, s *strategy.Settings) Outlook {
-	terms := strategy.Terms{Short: g.Short, Leverage: s.EntryLeverage()}
-	o := Outlook{Terms: terms, Price: m.Price, Lot: g.lot}
+// outlook follows a position from the market's price to its stop. p holds nothing before a start.
+func (g *contracts) outlook(m strategy.Market, s *strategy.Settings, p strategy.Position) Outlook {
+	o := Outlook{Price: m.Price, Lot: g.lot, Held: p.Held, Stop: s.StopPrice}
 	o.Lines = slices.SortedFunc(slices.Values(g.lines), decimal.Decimal.Cmp)
-	o.Stop = g.RoundStop(&m.Symbol, s.StopPrice)
+	buys := s.Status == strategy.On || p.Held.IsZero()
+	terms := strategy.Terms{Short: g.Short, Leverage: s.EntryLeverage()}
+	if !buys { // a grid that buys would go on after its margin stop
+		o.Stop = p.HighestStop(&s.Exits)
+	}
+	o.Reopens = buys && p.Held.Sign() > 0 && p.Terms != terms
+	switch {
+	case o.Reopens:
+		o.Loss = sell(&p, p.Held, m.Price, m.Fee)
+	case p.Held.Sign() > 0 && (buys || s.Status == strategy.Shutdown):
+		if sale, left := g.sale(&strategy.Position{Held: p.Held}, m.Price, decimal.Zero); !g.Better(sale.Price, m.Price) {
+			o.Loss = sell(&p, p.Held.Sub(left), m.Price, m.Fee)
+		}
+	}
+	if buys {
+		p.Terms = terms
+	}
+	o.Terms, o.Stop = p.Terms, p.RoundStop(&m.Symbol, o.Stop)
 
-	p := strategy.Position{Terms: terms}
 	var profits []decimal.Decimal
 	for i, line := range g.lines[1:] {
+		profits = append(profits, g.profit(line.Mul(g.lot), g.lines[i].Mul(g.lot), m.Fee))
+		quantity := g.size(i + 1).Sub(p.Held)
+		if !buys || quantity.Sign() <= 0 {
+			continue
+		}
 		passed := g.Better(line, m.Price)
 		entry := line
 		if passed {
 			entry = m.Price
 		}
-		p.Held = p.Held.Add(g.lot)
-		p.Notional = p.Notional.Add(entry.Mul(g.lot))
-		o.Full = HeldLots{Lots: i + 1, Quantity: p.Held, Margin: p.Margin()}
-		if passed {
-			o.First = o.Full
+		p.Held = p.Held.Add(quantity)
+		p.Notional = p.Notional.Add(entry.Mul(quantity))
+		if passed && o.Held.IsZero() {
+			o.First = g.heldLots(&p)
 		}
-		profits = append(profits, g.profit(line.Mul(g.lot), g.lines[i].Mul(g.lot), m.Fee))
 	}
-	o.Loss = g.profit(p.Notional, o.Stop.Mul(p.Held), m.Fee).Neg()
-	o.Liquidation = p.Liquidation(&m.Symbol)
+	o.Full = g.heldLots(&p)
+	if p.Held.Sign() > 0 {
+		o.Liquidation = p.Liquidation(&m.Symbol)
+		o.Loss = o.Loss.Add(sell(&p, p.Held, o.Stop, m.Fee))
+	}
 	o.LeastProfit = slices.MinFunc(profits, decimal.Decimal.Cmp)
 	o.MostProfit = slices.MaxFunc(profits, decimal.Decimal.Cmp)
 	return o
+}
+
+func (g *contracts) heldLots(p *strategy.Position) HeldLots {
+	return HeldLots{Lots: g.wholeLots(p.Held), Quantity: p.Held, Margin: p.Margin()}
+}
+
+// sell removes a quantity from a position, and returns its loss at a price.
+func sell(p *strategy.Position, quantity, price, fee decimal.Decimal) decimal.Decimal {
+	entry := p.Notional.Mul(quantity).Div(p.Held)
+	p.Held, p.Notional = p.Held.Sub(quantity), p.Notional.Sub(entry)
+	return (&contracts{Terms: p.Terms}).profit(entry, price.Mul(quantity), fee).Neg()
 }
 
 // profit returns what contracts earn between their values at the entry and at the exit, after the fee of both.

@@ -30,7 +30,7 @@ func outlookAt(t *testing.T, d *strategy.Definition, price, change string) (grid
 		}
 	}
 	m.Budget = s.Budget
-	return grid.OutlookOf(d, m, &s, nil)
+	return grid.OutlookOf(d, m, &s, nil, nil)
 }
 
 func TestTheOutlookOfAPerpetualsGridFollowsFromItsEntries(t *testing.T) {
@@ -119,7 +119,7 @@ func TestTheOutlookOfARunningGridHasItsLotUntilASettingResizesIt(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		got, err := grid.OutlookOf(&grid.Long, m, &changed, memory)
+		got, err := grid.OutlookOf(&grid.Long, m, &changed, memory, nil)
 		if err != nil || got.Lot.String() != want {
 			t.Errorf("after %s, the lot is %s, %v, want %s", change, got.Lot, err, want)
 		}
