@@ -20,7 +20,8 @@ func stepWithOrders(orders int) replicated.StepChange {
 	p := position(0)
 	for attempt := 2; attempt <= orders; attempt++ {
 		o := p.Orders[0]
-		o.ClientID, o.Attempt, o.State = fmt.Sprint("c-", attempt), attempt, strategy.Closed
+		o.ClientID, o.Attempt = fmt.Sprint("c-", attempt), attempt
+		o.State = strategy.Closed
 		p.Orders = append(p.Orders, o)
 	}
 	return step(1, 1, p)
