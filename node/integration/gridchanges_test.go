@@ -276,3 +276,16 @@ func TestBasketOfPerpetualGridsGotMisleadingAdvice(t *testing.T) {
 		}
 	})
 }
+
+func TestEndedGridGotUntrueMessages(t *testing.T) {
+	withScaledGrids(t, func(r scaledRun) {
+		book := r.openPositions()[0].Book
+		r.hold(85, 20*time.Second)
+		const ended = "it has ended at its stop price: it closes its position, and opens none"
+		wantTexts(r.t, string(r.request("GET /why?name="+future, "", http.StatusOK)), ended)
+		alertArrives(fmt.Sprintf("WARNING: ended %s: %[1]s, strategy %s: %s", future, book, ended))(r.problemRun)
+		wantTexts(r.t, r.change(`"status":"on"`, http.StatusBadRequest), "would end the strategy at once", "a new range")
+		removal := fmt.Sprintf(`{"book":%q,"remove_book":true}`, book)
+		wantTexts(r.t, string(r.request("PATCH /symbols/"+future, removal, http.StatusConflict)), "its funding is settled")
+	})
+}

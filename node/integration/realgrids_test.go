@@ -229,8 +229,8 @@ func TestAReportBesideThePreviousReleaseLeavesOutTheAnswerForGrids(t *testing.T)
 	})
 }
 
-// For a budget of 1000 at leverage 3, setup proposes a daily loss of 210.
-func TestLimitsOfSetupRefuseAGridOrLetItReachItsLastLevel(t *testing.T) {
+// For a budget of 1000 at leverage 3, a daily loss of 210 suits only the short grid.
+func TestLimitsRefuseAGridOrLetItReachItsLastLevel(t *testing.T) {
 	for name, c := range map[string]struct {
 		okx         bool
 		dailyLoss   string

@@ -107,7 +107,7 @@ func TestSetupLeadsToAProtectedXPerpWithRealMoney(t *testing.T) {
 	s := newServices(t, "/ws/v5/private", append(zigzag(t, "BTCUSDC.P"), "--symbols", "XRPUSDC.P", "--rate", "10")...)
 	ts, _ := s.server("a")
 	account := []turn{{"Exchange", "4"}, {"Money", "3"}, {"Region", "2"}}
-	limits := []turn{{`Asset \[USDC\]`, ""}, liveLimits[1], {`leverage \[3\]`, ""}, {`daily loss of \[105\]`, ""}}
+	limits := []turn{{`Asset \[USDC\]`, ""}, liveLimits[1], {`leverage \[3\]`, ""}, {`daily loss of \[120\]`, ""}}
 	d := s.setup(ts, slices.Concat(account, okxKey, s.alertTurns(), limits)...)
 	d.answer(turn{"against OKX.*exists before its stop.*in BTC-USDC.P.*USDC in fees.*Nobody has verified.*Type REAL MONEY", "REAL MONEY"})
 	eventuallyWithin(t, 8*time.Minute, time.Second, "the report", func() bool {

@@ -193,7 +193,7 @@ func TestSetupNeedsAlertsAndAPassedCheckForRealFutures(t *testing.T) {
 	before := filesBelow(t, ts.home, setupFiles)
 
 	account := append([]turn{{"Change", "1"}, {"Exchange", ""}, {"Money", "3"}}, binanceKey...)
-	limits := slices.Concat(liveBudget, []turn{{`leverage \[3\]`, "0"}, {`leverage \[3\]`, "2"}, {`daily loss of \[70\]`, ""}})
+	limits := slices.Concat(liveBudget, []turn{{`leverage \[3\]`, "0"}, {`leverage \[3\]`, "2"}, {`daily loss of \[85\]`, ""}})
 	d := s.setup(ts, slices.Concat(account, noAlerts, limits)...)
 	d.answer(turn{"must send alerts.*2 quit", "2"})
 	d.finish(1, "must send alerts")
@@ -215,7 +215,7 @@ func TestSetupKeepsItsAnswersAfterAFailedCheck(t *testing.T) {
 	d.await(`needs \d+ USDT free`)
 	d.answer(slices.Concat(s.alertTurns(), liveBudget, []turn{
 		{`leverage \[3\]`, "2"},
-		{`at leverage 2.*daily loss of \[70\]`, ""},
+		{`at leverage 2.*daily loss of \[85\]`, ""},
 		{"only against a simulation.*worth 1000 USDT.*at most 20 positions.*Type REAL MONEY", "REAL MONEY"},
 		{"Checking binance-futures with BTCUSDT.P.*need a passed check.*1 try again", ""},
 		{"in BTCUSDT.P.*Start the check", ""},
@@ -244,7 +244,7 @@ func TestSetupLeadsToAProtectedPositionWithRealLeverage(t *testing.T) {
 	s := newServices(t, "/private/ws", append(bitcoinPerpetual(t), "--balance", "USDT=250")...)
 	ts, _ := s.server("a")
 	account := append([]turn{{"Exchange.*3 Binance's futures", "3"}, {"Money", "3"}}, binanceKey...)
-	d := s.setup(ts, slices.Concat(account, s.alertTurns(), liveBudget, []turn{{`leverage \[3\]`, ""}, {`daily loss of \[105\]`, ""}})...)
+	d := s.setup(ts, slices.Concat(account, s.alertTurns(), liveBudget, []turn{{`leverage \[3\]`, ""}, {`daily loss of \[120\]`, ""}})...)
 	d.answer(turn{"not run Hedgehog against Binance's futures or TradingView.*worth 1500 USDT.*close nothing.*Type REAL MONEY", "REAL MONEY"})
 	eventuallyWithin(t, 8*time.Minute, time.Second, "the report", func() bool {
 		screen, ended := d.read()

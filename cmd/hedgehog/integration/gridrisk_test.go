@@ -56,9 +56,23 @@ func TestCommandsShowTheRiskOfAGridOnAPerpetual(t *testing.T) {
 	wantRisk("a start on a terminal", strings.Join(strings.Fields(before), " "), "buys")
 
 	const moveStop = "trade settings ETHUSDT.P --stop-price 3%"
-	for _, line := range []string{"trade start" + short + " --dry-run", "trade start" + short, moveStop + " --dry-run", moveStop} {
+	for _, line := range []string{"trade start" + short + " --dry-run", "trade start" + short} {
 		r := run(line)
 		wantRisk(line, r.Stdout+r.Stderr, "sells short")
+	}
+	if err := command.Poll(t.Context(), time.Minute, func(context.Context) error {
+		if r := run(moveStop + " --dry-run"); !strings.Contains(r.Stdout+r.Stderr, "It holds") {
+			return fmt.Errorf("the risk has no position: %+v", r)
+		}
+		return nil
+	}); err != nil {
+		t.Fatal(err)
+	}
+	moved := run(moveStop)
+	for _, text := range []string{"It holds", "A level earns", "ETH, and loses about", "liquidation price", "costs about"} {
+		if said := moved.Stdout + moved.Stderr; !strings.Contains(said, text) || strings.Contains(said, "A start") {
+			t.Errorf("%s: want %q and no start:\n%s", moveStop, text, said)
+		}
 	}
 	if r := run("trade settings ETHUSDT.P --pause 1h"); r.Code != 0 || strings.Contains(r.Stdout+r.Stderr, "costs about") {
 		t.Errorf("a change of the pause: %+v, want no risk", r)

@@ -74,12 +74,11 @@ func (s *setup) askLimits() {
 
 // askDailyLoss asks for the daily loss limit. For a new or higher budget, it proposes one that allows the default deal of dca.
 func (s *setup) askDailyLoss(l *limits, present strategy.AssetLimits) {
-	leverage, terms := 1, ""
+	proposed, terms := proposedDailyLoss(l.budget, 0), ""
 	if l.leverage != nil {
-		leverage = *l.leverage
-		terms = fmt.Sprint(" at leverage ", leverage)
+		proposed = proposedDailyLoss(l.budget, *l.leverage)
+		terms = fmt.Sprint(" at leverage ", *l.leverage)
 	}
-	proposed := proposedDailyLoss(l.budget, leverage)
 	s.Sayf("  A daily loss of %s %s lets dca place all its default safety orders with the whole budget%s.\n"+
 		"  The limit only stops purchases, so open positions can lose more.", proposed, l.asset, terms)
 	initial := present.DailyLoss
@@ -90,9 +89,13 @@ func (s *setup) askDailyLoss(l *limits, present strategy.AssetLimits) {
 }
 
 // proposedDailyLoss returns a limit above the dca.PlannedLoss of the default deal, which is about 6 % of the budget times the leverage.
-// The margin stop ends a deal when it has lost half.
+// The default grid-long loses 9 %, 16 % and 23 % at leverage 1 to 3. The margin stop ends a position when it has lost half.
+// leverage is 0 for spot.
 func proposedDailyLoss(budget decimal.Decimal, leverage int) decimal.Decimal {
-	percent := min(7*leverage, 50)
+	percent := 7
+	if leverage > 0 {
+		percent = min(7*leverage+3, 50)
+	}
 	return budget.Mul(decimal.New(int64(percent), -2))
 }
 

@@ -8,6 +8,7 @@ import (
 	"hedgehog/exchange/decimal"
 	"hedgehog/strategy"
 	"hedgehog/strategy/builtin/dca"
+	"hedgehog/strategy/builtin/grid"
 )
 
 func TestProposedDailyLossCutOffTheDefaultDeal(t *testing.T) {
@@ -25,7 +26,7 @@ func TestProposedDailyLossCutOffTheDefaultDeal(t *testing.T) {
 		}
 		return err == nil
 	}
-	if !check("dca", "SOLUSDT", 1) {
+	if !check("dca", "SOLUSDT", 0) {
 		t.Error("the default deal does not start on spot")
 	}
 	for _, name := range []string{"dca", "dca-short"} {
@@ -33,6 +34,20 @@ func TestProposedDailyLossCutOffTheDefaultDeal(t *testing.T) {
 			starts := check(name, "SOLUSDT.P", leverage)
 			if !starts && leverage <= strategy.DefaultRealLeverage {
 				t.Errorf("%s does not start at leverage %d", name, leverage)
+			}
+		}
+	}
+}
+
+func TestProposedDailyLossRefusedTheDefaultGrid(t *testing.T) {
+	m := strategy.Market{Symbol: exchange.Symbol{Name: "SOLUSDT.P"}, Price: decimal.New(100, 0), Fee: decimal.New(5, -4)}
+	m.Symbol.Filters.TickSize, m.Symbol.Filters.StepSize = decimal.New(1, -2), decimal.New(1, -3)
+	for _, d := range []*strategy.Definition{&grid.Long, &grid.Short} {
+		for leverage := 1; leverage <= strategy.DefaultRealLeverage; leverage++ {
+			book := strategy.Settings{Budget: decimal.New(1000, 0), Leverage: leverage}
+			loss, err := grid.PlannedLoss(d, m, &book)
+			if limit := proposedDailyLoss(book.Budget, leverage); err != nil || loss.Sign() <= 0 || !loss.LessThan(limit) {
+				t.Errorf("%s at leverage %d loses %s, %v, and the limit is %s", d.Name, leverage, loss, err, limit)
 			}
 		}
 	}

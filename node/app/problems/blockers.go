@@ -3,6 +3,7 @@ package problems
 import (
 	"strings"
 
+	"hedgehog/exchange"
 	"hedgehog/node/api"
 	"hedgehog/strategy"
 	"hedgehog/strategy/audit"
@@ -16,6 +17,8 @@ func Blockers(symbol, quote string, book *strategy.Settings, issues []api.Issue)
 	}
 	switch {
 	case book.Status == strategy.On:
+	case book.Reason != "" && exchange.IsPerpetual(symbol):
+		add(strategy.BlockedStopped, "the strategy was stopped: "+strategy.ForPerpetual(book.Reason))
 	case book.Reason != "":
 		add(strategy.BlockedStopped, "the strategy was stopped: "+book.Reason)
 	case book.KeepsDeal:

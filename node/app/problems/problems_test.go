@@ -131,3 +131,16 @@ func TestRestoredPositionsGetTheirWaitAlsoAfterTheSearch(t *testing.T) {
 		}
 	}
 }
+
+func TestFullLiquidationAfterEarlierSalesWasReportedAsAPart(t *testing.T) {
+	for soldAt, want := range map[exchange.Micros]string{now - 1: "was liquidated", now + 1: "was partly liquidated (2 of 10,"} {
+		p := forced(1, strategy.ByLiquidation)
+		p.Orders[0].Time = now
+		sale := exchange.Order{ID: 7, Side: exchange.Sell, ExecutedQuantity: decimal.New(8, 0), UpdateTime: soldAt}
+		p.Orders = slices.Insert(p.Orders, 0, strategy.Order{Order: sale})
+		issues := problems.Derive(&problems.Snapshot{Forced: []problems.Forced{p}})
+		if !slices.ContainsFunc(issues, func(i api.Issue) bool { return strings.Contains(i.Text, want) }) {
+			t.Errorf("got %+v, want %q", issues, want)
+		}
+	}
+}

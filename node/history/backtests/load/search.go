@@ -9,6 +9,7 @@ import (
 	"hedgehog/data/optimize"
 	"hedgehog/exchange/decimal"
 	"hedgehog/strategy"
+	"hedgehog/strategy/builtin/grid"
 )
 
 // Vary returns what a search needs besides its trades: the backtest that it starts from, and the parameters that it varies.
@@ -26,6 +27,11 @@ func (b *Backtest) Vary() (base backtest.Config, varied []optimize.Parameter, er
 		return base, nil, err
 	}
 	variesStop := slices.ContainsFunc(varied, func(p optimize.Parameter) bool { return p.Name == "stop_price" })
+	variesRange := slices.ContainsFunc(varied, func(p optimize.Parameter) bool { return p.Name == "lower" || p.Name == "upper" })
+	if variesStop && !variesRange && base.Definition.Scales() && grid.LacksRange(base.Settings.Params) {
+		return base, nil, &InvalidError{errors.New("--param stop_price: without a range, each part of an optimization chooses its own, " +
+			"so no stop price suits all: give --set lower=PRICE --set upper=PRICE, or use only a percentage such as --stop-price 3%")}
+	}
 	if b.Parts[0].StopBelow.Sign() > 0 && !variesStop { // each symbol, window and range has its own price
 		base.StopBelow, base.Settings.StopPrice = b.Parts[0].StopBelow, decimal.Zero
 	}

@@ -75,12 +75,13 @@ export function GridFields(
   const withErrors = ["levels", "stop_price", "budget", ...(perpetual ? ["take_profit_price"] : [])];
   const fault = rejected && withErrors.includes(rejected.name) ? "" : error;
   const grid = !error && data?.symbol === symbol ? data.grid : undefined;
-  const risk = grid && data?.grid_risk;
   const profits =
     grid && [...new Set([grid.least_profit, grid.most_profit].map((f) => change(Number(f))))].join(" to ");
   // The budget of a new grid can still be empty.
   const sent = draft.common.budget ? p.change : { ...p.change, trading: { ...p.change.trading, budget } };
   const { forecast, doubt, ...dryRun } = useGridForecast(symbol, sent, p.valid && own === p.change.own);
+  // Only the dry run knows the position that a grid holds.
+  const risk = grid && (dryRun.risk?.held ? dryRun.risk : data?.grid_risk);
   const purchase = present ? "Bought at once" : "First purchase";
   const [buysAbove, first] = [isOn(draft.params.buy_above), grid?.buy_above];
   const amount = (n: string | number) => `${rough(Number(n).toFixed(8), quote)} ${quote}`;

@@ -47,7 +47,7 @@ export function useGridForecast(symbol: string, { starts, ...change }: GridChang
   const forecast: Forecast | null = isKnown
     ? { positions, effect, orders: effect ? (effect.orders ?? []) : openOrders(positions) }
     : null;
-  return { forecast, busy, doubt: doubt && sentence(reword(doubt)) };
+  return { forecast, busy, risk: dryRun?.grid_risks?.[0], doubt: doubt && sentence(reword(doubt)) };
 }
 
 /** Returns a text such as "2 kept, 11 placed, 9 cancelled". before is the number of orders without the change. */

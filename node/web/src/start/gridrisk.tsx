@@ -58,7 +58,7 @@ export function GridRiskFigures({ risk: r, share, fee, exists, effect, assumed }
       <dd>
         {profits.join(" to ")} {r.quote} ({share})
       </dd>
-      <dt>Loss at the stop{exists && ", from the present price"}</dt>
+      <dt>Loss at the stop{exists && (r.held ? ", with the open position" : ", for a new position")}</dt>
       <dd>{amount(r.loss)}</dd>
       <dt>Liquidation price</dt>
       <dd>{r.liquidation ? fixed(Number(r.liquidation), decimalsOf(r.symbol, r.price)) : "None"}</dd>

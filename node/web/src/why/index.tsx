@@ -10,6 +10,7 @@ import { clock, day, moment, price, sentence } from "../format";
 import { MoneyBadge } from "../frame/money";
 import { holds } from "../orders";
 import { useOwnExits } from "../ownexits";
+import { isPerpetualGrid } from "../ownparams";
 import { polled } from "../polled";
 import { decimalsOf, statuses } from "../prices";
 import { endOf } from "../proceeds";
@@ -177,7 +178,7 @@ function PositionDialog({ of }: { of: Position }) {
             )
           }
         >
-          {controlled && exits.fields}
+          {controlled && !isPerpetualGrid(bookOf(p)?.strategy ?? "") && exits.fields}
           {controlled && exits.preceded && <SettingsLink of={p} />}
           <DealPlan of={p} controlled={controlled} />
           {preview?.purchases && <PlacedPurchases of={p} rows={preview.purchases} />}
@@ -192,9 +193,11 @@ function PositionDialog({ of }: { of: Position }) {
   );
 }
 
+const bookOf = (p: Position) => statuses.value.get(p.symbol)?.books.find((b) => b.book === p.book);
+
 /** Leads to the settings that sell a position before its own prices. */
 function SettingsLink({ of: p }: { of: Position }) {
-  const book = statuses.value.get(p.symbol)?.books.find((b) => b.book === p.book);
+  const book = bookOf(p);
   const open = () => (book?.basket ? changeBasket(p.book) : changeStrategy(p.symbol, p.book));
   const keepsSales = book?.strategy === "naive" || book?.strategy === "grid";
   return (
