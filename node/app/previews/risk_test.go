@@ -13,7 +13,7 @@ import (
 )
 
 func TestTheManualsDealHasTheRiskThatCommandsShow(t *testing.T) {
-	page, err := os.ReadFile("../../../docs/strategies/dca.md")
+	page, err := os.ReadFile("../../../docs/strategies/dca-perpetual.md")
 	if err != nil {
 		t.Fatal(err)
 	}
