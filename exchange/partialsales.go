@@ -1,7 +1,7 @@
 package exchange
 
 // PartialSaleCheck is the result of the question that "hedgehog exchange verify" asks for a grid on a perpetual: does a partial sale at a
-// loss leave the liquidation price alone? It is empty if that was not asked. The values are stored, so they never change.
+// loss leave the liquidation price alone? It is empty if that was not asked.
 type PartialSaleCheck string
 
 // The results.
@@ -11,11 +11,6 @@ const (
 	PartialSalesIncomplete PartialSaleCheck = "incomplete" // the question has no answer
 )
 
-// Conclusive reports whether the check has shown how the exchange behaves.
-func (c PartialSaleCheck) Conclusive() bool {
-	return c == PartialSalesPassed || c == PartialSalesDifferent
-}
-
 // Explanation returns what the result means, as a clause.
 func (c PartialSaleCheck) Explanation() string {
 	switch c {
@@ -24,8 +19,6 @@ func (c PartialSaleCheck) Explanation() string {
 	case PartialSalesDifferent:
 		return "a partial sale at a loss moves the liquidation price at this exchange, so a grid could be liquidated before its stop"
 	case PartialSalesIncomplete:
-		return "the question about partial sales has no answer"
-	default:
-		return "no report of this account has answered the question about partial sales"
 	}
+	return "the question about partial sales has no answer"
 }

@@ -29,7 +29,7 @@ const (
 	RefusedLeverage     = "leverage"
 	RefusedMissingLimit = "missing limit"
 	RefusedSafetyOrders = "safety orders"
-	RefusedPartialSales = "partial sales"
+	RefusedDemoOnly     = "demo only"
 	RefusedReserve      = "reserve"
 	RefusedBalance      = "balance"
 	RefusedHeldCoins    = "held coins"
@@ -139,11 +139,10 @@ func (r *Refusal) sentence(v ClusterVersion) string {
 		return fmt.Sprintf("perpetuals with real money need a budget and a loss limit: "+
 			"use 'hedgehog limits set --asset %s --budget AMOUNT --daily-loss AMOUNT'", r.Asset)
 	case RefusedSafetyOrders:
-		return "with real money, dca and grids on perpetuals need a passed check of this account: " +
+		return "with real money, dca and dca-short need a passed check of this account: " +
 			"'hedgehog trade allow-real-money' explains what is missing"
-	case RefusedPartialSales:
-		return "with real money, grid-long and grid-short need a passed check of this account: " +
-			"'hedgehog trade allow-real-money' explains what is missing"
+	case RefusedDemoOnly:
+		return "grid-long and grid-short take no real money in this release: use a demo account or paper trading, or another strategy"
 	case RefusedReserve:
 		if r.NoBalance {
 			return "the account's balance is not known yet"

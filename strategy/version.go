@@ -75,7 +75,7 @@ const (
 	PerpetualLimits      = Gate(V12)     // entries have a leverage limit, and with real money need a budget and a loss limit
 	RefusedStopIsFree    = Gate(V13)     // the stop of a refused entry does not count for the order rate
 	SafetyOrdersVerified = Gate(V15)     // safety orders of a perpetual need a report for real money
-	GridsVerified        = Gate(V16)     // a grid on a perpetual needs that report, and its answer about partial sales
+	GridsDemoOnly        = Gate(V16)     // a grid on a perpetual takes no real money
 	ResumeKeepsLosses    = Gate(V16)     // a resume restarts only the loss limits that were reached
 )
 

@@ -41,30 +41,14 @@ func ReportAdvice(name string, allowed bool) string {
 		"and then 'hedgehog trade allow-real-money %s'", name, flags)
 }
 
-// Withheld says which strategies get no real money at a futures account with these results, and why. It is "" if all do.
-// conclusive reports whether the reason is an answer, and not the lack of one.
-func Withheld(safetyOrders exchange.SafetyOrderCheck, partialSales exchange.PartialSaleCheck) (reason string, conclusive bool) {
-	switch {
-	case safetyOrders != exchange.SafetyOrdersPassed:
-		return "dca, dca-short, grid-long and grid-short get no real money, because " + safetyOrders.Explanation(), safetyOrders.Conclusive()
-	case partialSales != exchange.PartialSalesPassed:
-		return "grid-long and grid-short get no real money, because " + partialSales.Explanation(), partialSales.Conclusive()
-	default:
-		return "", false
-	}
-}
-
-// CheckAdvice is Withheld with what to do about it. allowed is as for ReportAdvice.
-func CheckAdvice(name string, allowed bool, safetyOrders exchange.SafetyOrderCheck, partialSales exchange.PartialSaleCheck) string {
-	switch reason, conclusive := Withheld(safetyOrders, partialSales); {
-	case reason == "":
-		return ""
-	case conclusive:
+// SafetyOrderAdvice says why a real futures account allows no safety orders after a check that has not passed, and what to do.
+func SafetyOrderAdvice(name string, allowed bool, check exchange.SafetyOrderCheck) string {
+	reason := "dca and dca-short get no real money, because " + check.Explanation()
+	if check.Conclusive() {
 		return reason + ": choose another strategy or a demo account, and please send us the report in an issue. " +
 			"To repeat the check, " + ReportAdvice(name, allowed)
-	default:
-		return reason + ": " + ReportAdvice(name, allowed) + "; if a strategy trades Bitcoin, give verify another symbol"
 	}
+	return reason + ": " + ReportAdvice(name, allowed) + "; if a strategy trades Bitcoin, give verify another symbol"
 }
 
 // MarginAsset returns the usual quote asset of perpetuals at the exchange with the name.

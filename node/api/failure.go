@@ -3,6 +3,9 @@ package api
 import (
 	"slices"
 	"strings"
+
+	"hedgehog/exchange"
+	"hedgehog/strategy"
 )
 
 // The values of Failure.Purpose that do not keep a strategy from trading. 'go test ./node/httpapi -update' copies this file's
@@ -49,6 +52,9 @@ func (f Failure) blocks() bool {
 func (s *SymbolStatus) TradingError() string {
 	var texts []string
 	for _, f := range s.Failures {
+		if exchange.IsPerpetual(s.Symbol) {
+			f.Text = strategy.ForPerpetual(f.Text)
+		}
 		if f.blocks() {
 			texts = append(texts, strings.TrimPrefix(f.Book+": "+f.Text, ": "))
 		}

@@ -19,8 +19,9 @@ type GridRisk struct {
 
 // Cost says what the stop costs, without a subject or final punctuation.
 func (r *GridRisk) Cost() string {
+	from := "from the present price"
 	if r.Held.Sign() > 0 {
-		return fmt.Sprintf("with the position that it holds, the stop at %s costs about %s %s", r.Stop, human.Money(r.Loss), r.Quote)
+		from = "with the position that it holds"
 	}
-	return fmt.Sprintf("from the present price, the stop at %s costs about %s %s", r.Stop, human.Money(r.Loss), r.Quote)
+	return fmt.Sprintf("%s, one stop costs about %s %s, at a price of %s", from, human.Money(r.Loss), r.Quote, r.Stop)
 }

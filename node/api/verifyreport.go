@@ -7,13 +7,9 @@ func ParseReport(data []byte) (_ RealMoneyQuery, ok bool) {
 	var report struct {
 		Account, Result string
 		SafetyOrders    string `json:"safety_orders"`
-		PartialSales    string `json:"partial_sales"`
 	}
 	if json.Unmarshal(data, &report) != nil || report.Result == "" {
 		return RealMoneyQuery{}, false
 	}
-	return RealMoneyQuery{
-		ReportAccount: report.Account, ReportResult: report.Result,
-		ReportSafetyOrders: report.SafetyOrders, ReportPartialSales: report.PartialSales,
-	}, true
+	return RealMoneyQuery{ReportAccount: report.Account, ReportResult: report.Result, ReportSafetyOrders: report.SafetyOrders}, true
 }

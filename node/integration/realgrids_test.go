@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"hedgehog/exchange"
 	"hedgehog/exchange/decimal"
 	"hedgehog/exchange/okx"
 	"hedgehog/exchange/registry"
@@ -19,20 +20,20 @@ import (
 	"hedgehog/node"
 )
 
-// realGridStops are the stop prices of the manual's examples, whose prices are divided by 200.
-var realGridStops = map[string]string{"grid-long": "0.43", "grid-short": "0.57"}
+// exampleGridStops are the stop prices of the manual's examples, whose prices are divided by 200.
+var exampleGridStops = map[string]string{"grid-long": "0.43", "grid-short": "0.57"}
 
-func realGridTerms(name, budget string) string {
+func exampleGridTerms(name, budget string) string {
 	return fmt.Sprintf(`"strategy":%q,"budget":%q,"leverage":3,"params":{"lower":"0.45","upper":"0.55"},"stop_price":%q`,
-		name, budget, realGridStops[name])
+		name, budget, exampleGridStops[name])
 }
 
-func realGridStart(name, budget string) string {
-	return `{"symbols":["XRPUSDT.P"],"trading":{` + realGridTerms(name, budget) + `}}`
+func exampleGridStart(name, budget string) string {
+	return `{"symbols":["XRPUSDT.P"],"trading":{` + exampleGridTerms(name, budget) + `}}`
 }
 
-func startsRealGrid(name string) step {
-	return userSends("POST /symbols/start", realGridStart(name, "1000"))
+func startsExampleGrid(name string) step {
+	return userSends("POST /symbols/start", exampleGridStart(name, "1000"))
 }
 
 func userLimits(budget, dailyLoss string) step {
@@ -66,14 +67,15 @@ func startRealAccount(t *testing.T, p problemCase) *realAccountRun {
 }
 
 // report returns the request that gives the cluster a report of its account.
-func (a *realAccountRun) report(result, safetyOrders, partialSales string) string {
+func (a *realAccountRun) report(result, safetyOrders string) string {
 	hash := registry.AccountHash(a.config.Exchange, a.exchange.engine.Account("hedgehog").ID)
-	return fmt.Sprintf("POST /allow-real-money?unverified=true&report_account=%s&report_result=%s&report_safety_orders=%s"+
-		"&report_partial_sales=%s", hash, result, safetyOrders, partialSales)
+	return fmt.Sprintf("POST /allow-real-money?unverified=true&report_account=%s&report_result=%s&report_safety_orders=%s",
+		hash, result, safetyOrders)
 }
 
-// verify checks the account with real orders while the price swings, and returns the request with the report.
-func (a *realAccountRun) verify() string {
+// verify checks the account with real orders while the price swings, and returns the request with the report, and the answer about
+// partial sales.
+func (a *realAccountRun) verify() (string, exchange.PartialSaleCheck) {
 	entry, err := a.config.ClientConfig()
 	a.must(err)
 	entry.Config.Dial = networkOf(a.t).Dial
@@ -108,7 +110,7 @@ func (a *realAccountRun) verify() string {
 			a.contracts.mu.Lock()
 			a.contracts.entries = nil // the rules for the cluster's orders must not count those of the check
 			a.contracts.mu.Unlock()
-			return a.report(result, string(verify.SafetyOrderResult(results)), string(verify.PartialSaleResult(results)))
+			return a.report(result, string(verify.SafetyOrderResult(results))), verify.PartialSaleResult(results)
 		case <-time.After(2 * time.Second):
 			a.price.Store(fmt.Sprint("0.", 5020-i%5*5))
 		}
@@ -118,11 +120,11 @@ func (a *realAccountRun) verify() string {
 // wantGridsRefused tries each way to start the two strategies.
 func (r *problemRun) wantGridsRefused(texts ...string) {
 	r.t.Helper()
-	for name := range realGridStops {
-		terms := realGridTerms(name, "1000")
+	for name := range exampleGridStops {
+		terms := exampleGridTerms(name, "1000")
 		for _, request := range [][2]string{
-			{"POST /symbols/start", realGridStart(name, "1000")},
-			{"POST /dry-run/symbols/start", realGridStart(name, "1000")},
+			{"POST /symbols/start", exampleGridStart(name, "1000")},
+			{"POST /dry-run/symbols/start", exampleGridStart(name, "1000")},
 			{"PATCH /symbols/XRPUSDT.P", `{"book":"mine","trading":{"status":"on",` + terms + `}}`},
 		} {
 			r.wantAnswer(request[0], request[1], http.StatusBadRequest, texts...)
@@ -130,103 +132,39 @@ func (r *problemRun) wantGridsRefused(texts ...string) {
 	}
 }
 
-func TestVerifyLeadsToARealGridOnlyIfTheExchangeBehaves(t *testing.T) {
-	const gridsOnly, withDCA = ": grid-long and grid-short get no real money", "dca, dca-short, grid-long and grid-short get no real money"
+func TestGridsTakeNoRealMoneyAndTheirAnswerLeavesDCAAlone(t *testing.T) {
 	for name, c := range map[string]struct {
-		okx     bool
-		faults  binanceserver.Faults
-		grid    string
-		refusal string
+		okx    bool
+		faults binanceserver.Faults
+		answer exchange.PartialSaleCheck
 	}{
-		"Binance":                     {grid: "grid-long"},
-		"OKX":                         {okx: true, grid: "grid-short"},
-		"Binance, losses from margin": {faults: binanceserver.Faults{LossesFromMargin: true}, refusal: gridsOnly},
-		"OKX, losses from margin":     {okx: true, faults: binanceserver.Faults{LossesFromMargin: true}, refusal: gridsOnly},
-		"OKX, oversized stops fail":   {okx: true, faults: binanceserver.Faults{OversizedStopsFail: true}, refusal: withDCA},
+		"Binance":                     {answer: exchange.PartialSalesPassed},
+		"OKX":                         {okx: true, answer: exchange.PartialSalesPassed},
+		"Binance, losses from margin": {faults: binanceserver.Faults{LossesFromMargin: true}, answer: exchange.PartialSalesDifferent},
+		"OKX, losses from margin":     {true, binanceserver.Faults{LossesFromMargin: true}, exchange.PartialSalesDifferent},
 	} {
 		t.Run(name, func(t *testing.T) {
 			inVirtualTime(t, func(t *testing.T) {
 				a := startRealAccount(t, problemCase{okx: c.okx})
 				r := a.problemRun
 				exchangeFails(func(f *binanceserver.Faults) { *f = c.faults })(r)
-				r.wantGridsRefused("hedgehog exchange verify --exchange "+a.config.Exchange, "allow-real-money --report")
-				if c.refusal == withDCA { // the account has passed before
-					userSends(a.report("passed", "passed", "passed"), "")(r)
+				r.wantGridsRefused("take no real money", "demo account")
+				report, answer := a.verify()
+				if answer != c.answer {
+					t.Errorf("the answer about partial sales is %q, want %q", answer, c.answer)
 				}
-				steps{userSends(a.verify(), ""), timePasses(time.Minute)}.run(r)
-				switch c.refusal {
-				case withDCA:
-					r.wantGridsRefused(withDCA, "could be left without a stop")
-					return
-				case gridsOnly:
-					r.wantGridsRefused(gridsOnly, "could be liquidated before its stop", "choose another strategy")
-					startsRealDCA("dca")(r)
-				default:
-					startsRealGrid(c.grid)(r)
-				}
+				steps{userSends(report, ""), timePasses(time.Minute)}.run(r)
+				r.wantGridsRefused("take no real money", "demo account")
+				startsRealDCA("dca")(r)
 				r.awaitEntry()
 			})
 		})
 	}
 }
 
-func TestRealGridsNeedEachAnswerOfOneReport(t *testing.T) {
-	inVirtualTime(t, func(t *testing.T) {
-		a := startRealAccount(t, problemCase{})
-		r := a.problemRun
-		const unasked = "no report of this account has answered the question about partial sales"
-		r.wantAnswer(a.report("passed", "passed", ""), "", http.StatusOK, unasked, reportAdvice) // as from release 0.15
-		r.wantAnswer(a.report("passed", "passed", "incomplete"), "", http.StatusOK, "partial sales has no answer", reportAdvice)
-		for _, request := range []string{
-			a.report("passed", "passed", "anything"), a.report("incomplete", "passed", "passed"), a.report("passed", "incomplete", "passed"),
-			a.report("passed", "", "passed"), strings.Replace(a.report("passed", "passed", "passed"), "POST ", "POST /dry-run", 1),
-		} {
-			userSends(request, "")(r)
-		}
-		other := strings.Replace(a.report("passed", "passed", "passed"), "report_account=", "report_account=0", 1)
-		r.wantAnswer(other, "", http.StatusConflict, "another account")
-		r.wantGridsRefused(unasked, reportAdvice)
-		r.wantNoOrders()
-		startsRealDCA("dca")(r)
-		r.awaitEntry()
-	})
-}
-
-func TestAWrongAnswerAboutPartialSalesEndsARealGridsEntriesButNotItsSales(t *testing.T) {
-	inVirtualTime(t, func(t *testing.T) {
-		a := startRealAccount(t, problemCase{})
-		r := a.problemRun
-		steps{
-			userSends(a.report("passed", "passed", "passed"), ""), userSends(a.report("passed", "passed", ""), ""),
-			priceMoves("0.495"), timePasses(2 * time.Second), startsRealGrid("grid-long"), a.holdsLots(5),
-			userSends(a.report("passed", "passed", "different"), ""), priceMoves("0.485"),
-			whySays("grid-long and grid-short need a passed check of this account"), a.holdsLots(5),
-			priceMoves("0.511"), a.holdsLots(4),
-			userSends(a.report("passed", "passed", "passed"), ""), priceMoves("0.485"), timePasses(2 * time.Minute), a.holdsLots(6),
-		}.run(r)
-	})
-}
-
 // holdsLots waits for a number of the lots of grid-long, with their stop. A lot is 980 / (10 × 0.45 / 3 + 0.45).
-func (a *realAccountRun) holdsLots(n int64) step {
+func holdsLots(n int64) step {
 	return exchangeHas(decimal.RequireFromString("502.5").Mul(decimal.NewFromInt(n)).String(), 1)
-}
-
-func TestAReportBesideThePreviousReleaseLeavesOutTheAnswerForGrids(t *testing.T) {
-	inVirtualTime(t, func(t *testing.T) {
-		a := startRealAccount(t, problemCase{nodes: 3, previous: "n1"})
-		r := a.problemRun
-		r.wantAnswer(a.report("passed", "passed", "passed"), "", http.StatusOK,
-			`"safety_orders":"passed"`, "not stored yet", "upgrade node n1")
-		if account := string(r.request("GET /account", "", http.StatusOK)); strings.Contains(account, "partial_sales") {
-			t.Errorf("the account is %s", account)
-		}
-		r.faults["n1"].previous = false
-		steps{nodeStops("n1"), nodeStarts("n1"), timePasses(time.Minute)}.run(r)
-		r.wantGridsRefused("partial sales")
-		steps{userSends(a.report("passed", "passed", "passed"), ""), startsRealGrid("grid-long")}.run(r)
-		r.awaitEntry()
-	})
 }
 
 // For a budget of 1000 at leverage 3, a daily loss of 210 suits only the short grid.
@@ -241,17 +179,16 @@ func TestLimitsRefuseAGridOrLetItReachItsLastLevel(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			inVirtualTime(t, func(t *testing.T) {
-				a := startRealAccount(t, problemCase{okx: c.okx})
-				r := a.problemRun
-				start := realGridStart(name, "1000")
-				steps{userSends(a.report("passed", "passed", "passed"), ""), priceMoves(c.begin), userLimits("500", "105")}.run(r)
+				r := startProblemRun(t, problemCase{futures: true, adds: true, okx: c.okx})
+				start := exampleGridStart(name, "1000")
+				steps{timePasses(10 * time.Second), priceMoves(c.begin), userLimits("500", "105")}.run(r)
 				r.wantAnswer("POST /symbols/start", start, http.StatusBadRequest, "last levels", "limits set --asset USDT --budget 1000")
 				userLimits("1000", "210")(r)
 				if c.dailyLoss != "210" { // 502.5 × (0.01 + … + 0.09) and the fees
 					r.wantAnswer("POST /symbols/start", start, http.StatusBadRequest, "the grid loses 227.", "--daily-loss "+c.dailyLoss)
 					userLimits("1000", c.dailyLoss)(r)
 				}
-				steps{timePasses(2 * time.Second), startsRealGrid(name)}.run(r)
+				steps{timePasses(2 * time.Second), startsExampleGrid(name)}.run(r)
 				price := decimal.RequireFromString(c.begin)
 				for range 10 {
 					price = price.Add(decimal.RequireFromString(c.step))
@@ -274,11 +211,10 @@ func TestAGridsRefusedEntryIsReportedOnceAndNeverSent(t *testing.T) {
 	} {
 		t.Run(kind, func(t *testing.T) {
 			inVirtualTime(t, func(t *testing.T) {
-				a := startRealAccount(t, problemCase{})
-				r := a.problemRun
+				r := startProblemRun(t, problemCase{futures: true, adds: true})
 				steps{
-					userSends(a.report("passed", "passed", "passed"), ""), priceMoves("0.495"), timePasses(2 * time.Second),
-					startsRealGrid("grid-long"), a.holdsLots(5), timePasses(5 * time.Second), userSends("PUT /limits", limits),
+					timePasses(10 * time.Second), priceMoves("0.495"), timePasses(2 * time.Second),
+					startsExampleGrid("grid-long"), holdsLots(5), timePasses(5 * time.Second), userSends("PUT /limits", limits),
 				}.run(r)
 				orders := len(r.contracts.of(sim.JournalOrder))
 				steps{priceMoves("0.485"), timePasses(5 * time.Minute)}.run(r)

@@ -29,7 +29,7 @@ func riskRules(ctx context.Context, q sqlite.Querier) (r risk.Rules, err error) 
 	version, err := clusterVersion(ctx, q)
 	return risk.Rules{
 		Limits: limits, Halt: halt.Level, Money: a.Money, RealMoneyAllowed: a.RealMoneyAllowed, Wallet: a.PlayMoney(),
-		Verified: a.Verified(), Version: version,
+		SafetyOrders: a.SafetyOrders, Version: version,
 	}, err
 }
 

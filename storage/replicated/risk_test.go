@@ -104,15 +104,6 @@ func TestAccountOfTheCluster(t *testing.T) {
 	if r := storagetest.Apply(t, db, replicated.Command{Account: &checked}); r.Err != nil || mustSafety(t, db).Account.SafetyOrders == "" {
 		t.Fatalf("the check of safety orders is not stored: %v", r.Err)
 	}
-	forGrids := replicated.Command{Account: &replicated.AccountChange{AllowRealMoney: true}}
-	forGrids.Account.PartialSales = exchange.PartialSalesPassed
-	if forGrids.Version() != strategy.V16 || (replicated.Command{Account: &checked}).Version() != strategy.Oldest {
-		t.Error("want a new version only for the answer about partial sales")
-	}
-	both := strategy.Verified{SafetyOrders: exchange.SafetyOrdersPassed, PartialSales: exchange.PartialSalesPassed}
-	if r := storagetest.Apply(t, db, forGrids); r.Err != nil || mustSafety(t, db).Account.Verified() != both {
-		t.Fatalf("the answers are not both stored: %v", r.Err)
-	}
 	if r := mustStep(t, db, buying(2, 1)); len(r.Refused) != 0 {
 		t.Errorf("refused after real money was allowed: %v", r.Refused)
 	}
@@ -129,7 +120,7 @@ func TestAccountOfTheCluster(t *testing.T) {
 	if s.Account.Exchange != "paper" || s.Account.RealMoneyAllowed || len(s.Assets) != 0 || len(storagetest.Positions(t, db, "")) != 0 {
 		t.Errorf("after the move to another account: %+v", s)
 	}
-	if s.Account.Verified() != (strategy.Verified{}) {
+	if s.Account.SafetyOrders != "" {
 		t.Error("another account has the former one's check of safety orders")
 	}
 	if settings, err := db.Replicated.Settings(t.Context(), "A"); err != nil || settings.Books[0].Status != strategy.Off {

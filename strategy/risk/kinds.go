@@ -18,7 +18,7 @@ const (
 	Leverage     = strategy.RefusedLeverage
 	MissingLimit = strategy.RefusedMissingLimit
 	SafetyOrders = strategy.RefusedSafetyOrders
-	PartialSales = strategy.RefusedPartialSales
+	DemoOnly     = strategy.RefusedDemoOnly
 	Reserve      = strategy.RefusedReserve
 	Balance      = strategy.RefusedBalance
 	HeldCoins    = strategy.RefusedHeldCoins
@@ -34,7 +34,7 @@ const Resume = strategy.Resume
 func Kinds() []string {
 	return []string{
 		RealMoney, Halted, PriceAge, Distance, Positions, OrderRate, Budget, SymbolBudget, DailyLoss, Drawdown, Brake, Reserve, Balance,
-		HeldCoins, LateSale, BasketBudget, Leverage, MissingLimit, SafetyOrders, PartialSales,
+		HeldCoins, LateSale, BasketBudget, Leverage, MissingLimit, SafetyOrders, DemoOnly,
 	}
 }
 

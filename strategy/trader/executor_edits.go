@@ -95,6 +95,8 @@ func (x *executor) cancelEdited(p *position, o *strategy.Order) {
 // describeOrder names the kind of an order, and says how to move it through Hedgehog.
 func (x *executor) describeOrder(p *position, o *strategy.Order) (kind, advice string) {
 	switch {
+	case o.Type.HasStopPrice() && x.reopens:
+		return "a stop order", "To move the stop, change the grid's --stop-price"
 	case o.Type.HasStopPrice():
 		return "a stop order", "To move the stop, use 'hedgehog position set'. For a looser one than the strategy's, change its settings"
 	case takesProfit(o):

@@ -435,3 +435,27 @@ func TestLargerStepSizeFrozeAGrid(t *testing.T) {
 		l.adds("0.97")
 	})
 }
+
+func TestGridResumedAfterAnExitByTheMarkPrice(t *testing.T) {
+	eachLadder(t, perpetualGrids, func(l *ladder) {
+		l.adds("0.861")
+		for range 3 {
+			l.runs(3 * second)
+			l.Mark(l.now, l.now, exchange.Position{Size: l.terms.Signed(l.size), Mark: l.mirror("0.859")})
+		}
+		l.wantEnded(strategy.EndedAtStop)
+	})
+}
+
+// A restore from before a change of the stop price finds the nearer stop order, and keeps it as the position's own.
+func TestGridResumedAfterItsPositionsOwnStop(t *testing.T) {
+	eachLadder(t, perpetualGrids, func(l *ladder) {
+		l.adds("0.99")
+		if err := l.SetOwnExits(l.now, 0, new(l.mirror("0.95")), nil); err != nil {
+			l.t.Fatal(err)
+		}
+		l.runs(5 * second)
+		l.fills(l.resting(exchange.StopLoss)[0], l.mirror("0.95").String())
+		l.wantEnded(strategy.EndedAtStop)
+	})
+}

@@ -13,7 +13,7 @@ import (
 )
 
 // The report is that of release 0.14 for the simulated account.
-func TestTheAdviceLeadsFromAFormerReportToRealDCAAndGrids(t *testing.T) {
+func TestTheAdviceLeadsFromAFormerReportToRealDCA(t *testing.T) {
 	if testing.Short() {
 		t.Skip("the check of the account takes minutes")
 	}
@@ -31,11 +31,9 @@ func TestTheAdviceLeadsFromAFormerReportToRealDCAAndGrids(t *testing.T) {
 	ts.expect("hedgehog token create admin --role admin --out "+tokenFile, 0)
 	ts.env = append(ts.env, "HEDGEHOG_TOKEN_FILE="+tokenFile)
 	eventually(t, "real money", func() bool { return ts.run("hedgehog trade allow-real-money --yes --report "+former).code == 0 })
-	ts.expect("hedgehog trade allow-real-money --report "+former, 0, "are allowed", "dca, dca-short, grid-long and grid-short get no")
+	ts.expect("hedgehog trade allow-real-money --report "+former, 0, "are allowed", "dca and dca-short get no real money")
 
 	const start = "hedgehog trade start BTCUSDT.P --strategy dca --budget 1500 --leverage 3"
-	const grid = "hedgehog trade start BTCUSDT.P --strategy grid-long --budget 1500 --leverage 3 --set levels=4 --stop-price 3% --dry-run"
-	ts.expect(grid, 1, "get no real money")
 	refused := ts.run(start)
 	text := strings.Join(strings.Fields(refused.stderr), " ")
 	advice := regexp.MustCompile(`run '(.+) > (\S+)' .* and then '(.+?)'`).FindStringSubmatch(text)
@@ -51,7 +49,6 @@ func TestTheAdviceLeadsFromAFormerReportToRealDCAAndGrids(t *testing.T) {
 	t.Logf("report: %s", report)
 	path := commandtest.WriteFile(t, advice[2], string(report))
 	ts.expect(strings.Replace(advice[3], advice[2], path, 1)+" --yes", 0)
-	ts.expect(grid, 0)
 
 	earlier, err := os.ReadFile(s.journal)
 	check(t, err)

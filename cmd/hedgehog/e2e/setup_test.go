@@ -253,7 +253,7 @@ func TestSetupLeadsToAProtectedPositionWithRealLeverage(t *testing.T) {
 	d.finish(0, "Hedgehog is set up.*REAL MONEY.*Leverage +at most 3")
 	s.awaitMessage("This is a test alert")
 	s.tradePerpetual(ts, "BTCUSDT.P")
-	ts.expect("hedgehog status --json", 0, `"safety_orders": "passed"`, `"partial_sales": "passed"`)
+	ts.expect("hedgehog status --json", 0, `"safety_orders": "passed"`)
 	if again := ts.run("hedgehog exchange verify --exchange binance-futures --orders"); !strings.Contains(again.stderr, "USDT in fees") {
 		t.Errorf("another check does not find the key that setup has stored: %s", again.stderr)
 	}

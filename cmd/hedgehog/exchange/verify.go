@@ -44,7 +44,7 @@ func verifyCommand() *cli.Command {
 			"first. 'hedgehog trade allow-real-money' needs that report. Try binance-futures-demo before.\n\n" +
 			"OKX's futures are checked in the same way, with a symbol such as BTC-USDC.P. With okx-futures\n" +
 			"and okx-eea-futures, that trades REAL MONEY too.\n\n" +
-			"At both, dca and dca-short need questions 12 to 18 for real money, and grid-long and grid-short need 12 to 19.\n" +
+			"At both, dca and dca-short need questions 12 to 18 for real money. Question 19 concerns only grid-long and grid-short.\n" +
 			"They have results of their own, safety_orders and partial_sales, and do not change the other one or the exit code.\n\n" +
 			"The result is passed, different, or incomplete if a check was skipped or has no answer. A skipped check\n" +
 			"alone leaves the exit code at 0.\n\n" +
@@ -287,15 +287,12 @@ func (r verifyReport) print(w io.Writer) {
 			}
 		}
 	}
-	var withheld string
-	if r.SafetyOrders != "" {
-		withheld, _ = registry.Withheld(r.SafetyOrders, r.PartialSales)
-	}
+	lacksAnswer := r.SafetyOrders != "" && (r.SafetyOrders != exchange.SafetyOrdersPassed || r.PartialSales != exchange.PartialSalesPassed)
 	explanation := "See the differences above."
 	switch {
 	case r.Result == incomplete:
 		explanation = "Not all checks have an answer, so the exchange may still differ."
-	case r.Result == passed && withheld != "":
+	case r.Result == passed && lacksAnswer:
 		explanation = "No differences found that matter to all strategies."
 	case r.Result == passed && r.Orders:
 		explanation = "No differences found."
@@ -303,10 +300,13 @@ func (r verifyReport) print(w io.Writer) {
 		explanation = "No differences found in the market data. Orders are checked only with --orders."
 	}
 	fmt.Fprintf(w, "\nResult: %s. %s\n", r.Result, explanation)
-	if withheld != "" {
-		_, _ = fmt.Fprintf(w, "With this report, %s.\n", withheld)
+	if r.SafetyOrders != "" && r.SafetyOrders != exchange.SafetyOrdersPassed {
+		_, _ = fmt.Fprintf(w, "Real money for dca and dca-short: no, because %s.\n", r.SafetyOrders.Explanation())
 	} else if r.SafetyOrders != "" && r.Result == passed {
-		_, _ = fmt.Fprintln(w, "That includes the questions for dca, dca-short, grid-long and grid-short.")
+		_, _ = fmt.Fprintln(w, "That includes the questions for dca and dca-short.")
+	}
+	if r.PartialSales != "" {
+		_, _ = fmt.Fprintf(w, "For grid-long and grid-short, which take no real money: %s.\n", r.PartialSales.Explanation())
 	}
 	if len(differences) == 0 && r.Error != "" {
 		return // nothing to send

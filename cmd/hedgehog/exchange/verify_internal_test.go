@@ -56,7 +56,7 @@ func TestAnswersAboutSafetyOrdersChangeOnlyTheirOwnResult(t *testing.T) {
 		report.print(&output)
 		data, _ := json.Marshal(report)
 		q, _ := api.ParseReport(data)
-		refused := strings.Contains(output.String(), "dca, dca-short, grid-long and grid-short get no real money")
+		refused := strings.Contains(output.String(), "Real money for dca and dca-short: no")
 		if !errors.Is(err, c.err) || q.ReportResult != "passed" || q.ReportSafetyOrders != c.want || refused == (c.want == "passed") {
 			t.Errorf("error %v and %+v after\n%s\nwant %s", err, q, &output, c.want)
 		}
@@ -83,9 +83,10 @@ func TestTheAnswerAboutPartialSalesChangesOnlyItsOwnResult(t *testing.T) {
 		report.print(&output)
 		data, _ := json.Marshal(report)
 		q, _ := api.ParseReport(data)
-		want := api.RealMoneyQuery{ReportResult: "passed", ReportSafetyOrders: "passed", ReportPartialSales: c.want}
-		refused := strings.Contains(output.String(), "With this report, grid-long and grid-short get no real money")
-		if !errors.Is(err, c.err) || q != want || refused == (c.want == "passed") {
+		want := api.RealMoneyQuery{ReportResult: "passed", ReportSafetyOrders: "passed"}
+		saysPassed := strings.Contains(output.String(), "handles partial sales as Hedgehog expects")
+		isReported := strings.Contains(string(data), `"partial_sales":"`+c.want) && saysPassed == (c.want == "passed")
+		if !errors.Is(err, c.err) || q != want || !isReported {
 			t.Errorf("error %v and %+v after\n%s\nwant %s", err, q, &output, c.want)
 		}
 	}

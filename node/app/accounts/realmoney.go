@@ -37,7 +37,7 @@ func (rm *RealMoney) Allow(ctx context.Context, q api.RealMoneyQuery, dryRun boo
 	change := &replicated.AccountChange{AllowRealMoney: true}
 	var notes []string
 	if o.Account.NeedsReport {
-		notes = rm.addAnswers(change, &o.Account, q)
+		change.SafetyOrders, notes = rm.safetyOrders(&o.Account, q)
 		if q.ReportResult == "different" { // real money was allowed before
 			notes = append([]string{"In this report, " + errDifferent.Error() + "."}, notes...)
 		}
@@ -55,48 +55,25 @@ func (rm *RealMoney) Allow(ctx context.Context, q api.RealMoneyQuery, dryRun boo
 	return account, err
 }
 
-// addAnswers adds the conclusive results in a request's report to the change of a real futures account. The warnings say which
-// strategies still get no real money.
-func (rm *RealMoney) addAnswers(change *replicated.AccountChange, a *api.Account, q api.RealMoneyQuery) (warnings []string) {
-	reported := reportedAnswers(q)
-	if reported.SafetyOrders.Conclusive() {
-		change.SafetyOrders = reported.SafetyOrders
-	}
-	if reported.PartialSales.Conclusive() {
-		if err := rm.account.member.CheckKnown(strategy.GridsVerified.Since()); err != nil {
-			warnings = append(warnings, fmt.Sprintf("The answer for grid-long and grid-short is not stored yet: %v. "+
-				"Then run 'hedgehog trade allow-real-money' with this report again.", err))
-		} else {
-			change.PartialSales = reported.PartialSales
-		}
-	}
-	safetyOrders := cmp.Or(change.SafetyOrders, a.SafetyOrders, reported.SafetyOrders)
-	partialSales := cmp.Or(change.PartialSales, a.PartialSales, reported.PartialSales)
-	if advice := registry.CheckAdvice(a.Exchange, true, safetyOrders, partialSales); advice != "" {
-		warnings = append(warnings, advice+".")
-	}
-	return warnings
-}
-
-// reportedAnswers returns the results in a request's report. Each relies on those before it, such as on the answer about a stop that
-// exceeds its position, so it passes only with them.
-func reportedAnswers(q api.RealMoneyQuery) (v strategy.Verified) {
-	if q.ReportSafetyOrders == "" { // the report's account may not have been compared
-		return v
-	}
-	v.SafetyOrders = exchange.SafetyOrderCheck(q.ReportSafetyOrders)
+// safetyOrders returns the result about safety orders that a request's report adds to a real futures account, or "". The warnings
+// say why dca still gets no real money.
+func (rm *RealMoney) safetyOrders(a *api.Account, q api.RealMoneyQuery) (_ exchange.SafetyOrderCheck, warnings []string) {
+	reported := exchange.SafetyOrderCheck(q.ReportSafetyOrders)
 	switch {
-	case v.SafetyOrders == exchange.SafetyOrdersBlocked:
-	case q.ReportResult == "different":
-		v.SafetyOrders = exchange.SafetyOrdersDifferent
-	case q.ReportResult != "passed" && v.SafetyOrders == exchange.SafetyOrdersPassed:
-		v.SafetyOrders = exchange.SafetyOrdersIncomplete
+	case reported == "", reported == exchange.SafetyOrdersBlocked:
+	case q.ReportResult == "different": // safety orders rely on all other answers too
+		reported = exchange.SafetyOrdersDifferent
+	case q.ReportResult != "passed" && reported == exchange.SafetyOrdersPassed:
+		reported = exchange.SafetyOrdersIncomplete
 	}
-	v.PartialSales = exchange.PartialSaleCheck(q.ReportPartialSales)
-	if v.PartialSales == exchange.PartialSalesPassed && v.SafetyOrders != exchange.SafetyOrdersPassed {
-		v.PartialSales = exchange.PartialSalesIncomplete
+	var added exchange.SafetyOrderCheck
+	if reported.Conclusive() {
+		added = reported
 	}
-	return v
+	if now := cmp.Or(added, a.SafetyOrders, reported); now != exchange.SafetyOrdersPassed {
+		warnings = []string{registry.SafetyOrderAdvice(a.Exchange, true, now) + "."}
+	}
+	return added, warnings
 }
 
 // check returns what the user must do first.

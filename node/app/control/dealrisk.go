@@ -199,7 +199,7 @@ func dealsOf(b *replicated.Basket) int {
 	return min(len(b.Symbols), b.Hold)
 }
 
-// checkLeverage returns ErrSettings if each entry of a book would be refused, for its leverage or for a missing answer of verify.
+// checkLeverage returns ErrSettings if each entry of a book would be refused, for its leverage or for its kind of money.
 func checkLeverage(ctx context.Context, db *replicated.DB, book *strategy.Settings) error {
 	s, err := db.RiskState(ctx)
 	if err != nil {
@@ -209,11 +209,14 @@ func checkLeverage(ctx context.Context, db *replicated.DB, book *strategy.Settin
 		return fmt.Errorf("%w: %w", service.ErrSettings, refusal)
 	}
 	a := &s.Account
-	if !registry.RealFutures(a.Exchange) || a.Verified().Check(strategy.Newest, a.Money, book.Strategy) == nil {
+	if refusal := strategy.CheckDemoOnly(a.Money, book.Strategy); refusal != nil {
+		return fmt.Errorf("%w: %w", service.ErrSettings, refusal)
+	}
+	if !registry.RealFutures(a.Exchange) || strategy.CheckSafetyOrders(a.Money, book.Strategy, a.SafetyOrders) == nil {
 		return nil
 	}
-	if _, isScript, err := db.Script(ctx, book.Strategy); isScript || err != nil { // a script can be older than the strategy
+	if _, isScript, err := db.Script(ctx, book.Strategy); isScript || err != nil { // a script can be older than dca-short
 		return err
 	}
-	return fmt.Errorf("%w: %s", service.ErrSettings, registry.CheckAdvice(a.Exchange, a.RealMoneyAllowed, a.SafetyOrders, a.PartialSales))
+	return fmt.Errorf("%w: %s", service.ErrSettings, registry.SafetyOrderAdvice(a.Exchange, a.RealMoneyAllowed, a.SafetyOrders))
 }

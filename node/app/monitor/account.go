@@ -21,7 +21,6 @@ func DescribeAccount(s replicated.RiskState, prices exchange.PriceKind) api.Acco
 		Unverified:   registry.Unverified(s.Account.Exchange),
 		NeedsReport:  futures,
 		SafetyOrders: s.Account.SafetyOrders,
-		PartialSales: s.Account.PartialSales,
 		Prices:       prices,
 		Halt:         api.Halt{Level: s.Halt.Level, Reason: s.Halt.Reason, By: s.Halt.By, TimeUS: s.Halt.Time},
 		Limits:       s.Limits,

@@ -213,7 +213,6 @@ type RealMoneyQuery = {
   report_account?: string;
   report_result?: string;
   report_safety_orders?: string;
-  report_partial_sales?: string;
 };
 export const forecastRealMoney = (q: RealMoneyQuery) =>
   call<DryRun>("POST", `/dry-run/allow-real-money${query(q)}`, {}).then(data);

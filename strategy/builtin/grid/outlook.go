@@ -81,7 +81,8 @@ func OutlookOf(d *strategy.Definition, m strategy.Market, s *strategy.Settings, 
 func (g *contracts) outlook(m strategy.Market, s *strategy.Settings, p strategy.Position) Outlook {
 	o := Outlook{Price: m.Price, Lot: g.lot, Held: p.Held, Stop: s.StopPrice}
 	o.Lines = slices.SortedFunc(slices.Values(g.lines), decimal.Decimal.Cmp)
-	buys := s.Status == strategy.On || p.Held.IsZero()
+	soldPart := slices.ContainsFunc(p.Orders, func(o strategy.Order) bool { return o.Role() == strategy.RolePart }) // it gets no more lots
+	buys := s.Status == strategy.On && !soldPart || p.Held.IsZero()
 	terms := strategy.Terms{Short: g.Short, Leverage: s.EntryLeverage()}
 	if !buys { // a grid that buys would go on after its margin stop
 		o.Stop = p.HighestStop(&s.Exits)
@@ -90,7 +91,7 @@ func (g *contracts) outlook(m strategy.Market, s *strategy.Settings, p strategy.
 	switch {
 	case o.Reopens:
 		o.Loss = sell(&p, p.Held, m.Price, m.Fee)
-	case p.Held.Sign() > 0 && (buys || s.Status == strategy.Shutdown):
+	case p.Held.Sign() > 0 && (s.Status == strategy.On || s.Status == strategy.Shutdown):
 		if sale, left := g.sale(&strategy.Position{Held: p.Held}, m.Price, decimal.Zero); !g.Better(sale.Price, m.Price) {
 			o.Loss = sell(&p, p.Held.Sub(left), m.Price, m.Fee)
 		}

@@ -37,13 +37,8 @@ async function readReport(file: File | undefined) {
   const text = await readText(file);
   if (text.includes("\0") || text.includes("\ufffd")) throw new Error(`${file.name} is not UTF-8: save it as UTF-8.`);
   try {
-    const { account = "", result = "", safety_orders = "", partial_sales = "" } = JSON.parse(text);
-    return {
-      report_account: account,
-      report_result: result,
-      report_safety_orders: safety_orders,
-      report_partial_sales: partial_sales,
-    };
+    const { account = "", result = "", safety_orders = "" } = JSON.parse(text);
+    return { report_account: account, report_result: result, report_safety_orders: safety_orders };
   } catch {
     throw new Error(`${file.name} is no report in JSON.`);
   }
