@@ -55,6 +55,9 @@ func (w *world) atExchange(err error) {
 func (w *world) setMark(symbol string, shift float64) {
 	w.logf("the mark price of %s differs by %v", symbol, shift)
 	w.atExchange(w.venue.engine.ShiftMark(symbol, decimal.RequireFromString(fmt.Sprint(shift))))
+	if a := w.venue.futures; a != nil {
+		a.noteMark(symbol, shift)
+	}
 }
 
 func (w *world) holdStops(symbol string, held bool) {

@@ -127,6 +127,10 @@ type gridState struct {
 	entries  int           // of the present position
 	// Losses reduce the budget. highest is the best result at the end of a position, and lost the largest fall from it.
 	highest, lost float64
+
+	markShift float64       // the fraction by which the mark price differs from the last one
+	shifted   time.Duration // since when
+	marks     []float64     // the extremes of the mark prices that have differed
 }
 
 // expectGrid applies the rules to a symbol. Call it before the first entry.
@@ -140,6 +144,21 @@ func (a *futuresAccount) withGrid(symbol string, use func(*contracts)) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	use(a.symbols[symbol])
+}
+
+// noteMark takes a change of the mark price's distance from the last price. A mark price at the stop price ends a grid too.
+func (a *futuresAccount) noteMark(symbol string, shift float64) {
+	a.withGrid(symbol, func(c *contracts) {
+		if c == nil || c.grid == nil {
+			return
+		}
+		g := c.grid
+		if g.markShift != 0 {
+			low, high := c.ladder.pricesSince(g.shifted)
+			g.marks = append(g.marks, low*(1+g.markShift), high*(1+g.markShift))
+		}
+		g.markShift, g.shifted = shift, a.w.now()
+	})
 }
 
 // since returns the terms that may have been in force at any time from one on.

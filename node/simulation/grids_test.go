@@ -298,7 +298,8 @@ func (r *gridRun) restart(symbol string) {
 		low, high := c.ladder.pricesSince(0)
 		mayHaveEnded = c.ladder.userClosed != 0 || slices.ContainsFunc(c.grid.since(0), func(t gridTerms) bool {
 			a, b := t.direction.mirror(low), t.direction.mirror(high)
-			return min(a, b) <= t.stop || t.takeProfit > 0 && max(a, b) >= t.takeProfit
+			stops := func(mark float64) bool { return t.direction.mirror(mark) <= t.stop }
+			return min(a, b) <= t.stop || slices.ContainsFunc(c.grid.marks, stops) || t.takeProfit > 0 && max(a, b) >= t.takeProfit
 		})
 	})
 	if r.isDelisted(symbol) {
