@@ -105,6 +105,10 @@ func (b Bills) Postponed(bills []exchange.Bill) {
 			b.noteFill(p, bill)
 		}
 	}
+	mayExplainRefusal := func(bill exchange.Bill) bool { return bill.Fill != nil && bill.Time >= p.Since }
+	if p != nil && !p.buying() && !slices.ContainsFunc(bills, mayExplainRefusal) { // older bills can wait for minutes
+		b.planner.setStopAside()
+	}
 }
 
 // noteFill stores a foreign fill until its bill is booked.
@@ -233,8 +237,9 @@ func (b *Book) bookFill(p *position, bill *exchange.Bill) {
 		p.Mixed = true
 		b.ledger.requestStop()
 	}
+	hasEndedBook := b.ledger.closesAtEnd(p) // the user may have started it again
 	b.ledger.setExit(p, exit, nil)
-	if bill.Liquidation { // the price may have recovered while no node ran
+	if bill.Liquidation && !hasEndedBook { // the price may have recovered while no node ran
 		b.ledger.endAt(bill.Fill.Price)
 	}
 	o := b.executor.force(p, upTo(bill.Fill, closed))

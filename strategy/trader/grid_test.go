@@ -26,7 +26,9 @@ type ladder struct {
 
 	losesNext   func(exchange.OrderRequest) bool // the next order that it matches gets no answer, and does not arrive; it may be nil
 	lost        string                           // the latest such order
+	postponed   []exchange.Bill                  // what each read of the bills finds, and has to pass again later
 	deniesStops bool                             // cancellations and queries find no stop
+	refuses     func(exchange.OrderRequest) bool // the orders that it matches find nothing to reduce; it may be nil
 	beforeEntry func()                           // is called once, before the next entry fills; it may be nil
 }
 
@@ -88,10 +90,15 @@ func (l *ladder) runs(duration exchange.Micros) {
 // answer answers requests until the book has no more.
 func (l *ladder) answer() {
 	for more := true; more; {
-		if l.Bills.TakePositionRequest() {
+		readsPosition := l.Bills.TakePositionRequest()
+		if readsPosition {
 			l.Bills.PositionRead(l.now, l.now, l.terms.Signed(l.size))
 		}
-		if l.Bills.TakeRequest() {
+		readsBills := l.Bills.TakeRequest()
+		if l.postponed != nil && (readsPosition || readsBills) {
+			l.Bills.Postponed(l.postponed)
+			l.BillsFailed(l.now)
+		} else if readsBills {
 			l.BillsRead(l.now, l.now)
 		}
 		actions := l.take()
@@ -110,6 +117,8 @@ func (l *ladder) answerOne(kind, id string) {
 	case kind == "send" && l.losesNext != nil && l.losesNext(l.orders[id]):
 		l.losesNext, l.lost = nil, id
 		l.unanswered(id)
+	case kind == "send" && l.refuses != nil && l.refuses(l.orders[id]):
+		l.SendFailed(l.now, l.id(id), exchange.ErrNoPosition)
 	case kind == "send":
 		l.arrives(id)
 	case kind == "cancel" && isOpen:
