@@ -127,6 +127,7 @@ type gridState struct {
 	entries  int           // of the present position
 	// Losses reduce the budget. highest is the best result at the end of a position, and lost the largest fall from it.
 	highest, lost float64
+	funded        float64 // the funding up to the end of the latest position
 
 	markShift float64       // the fraction by which the mark price differs from the last one
 	shifted   time.Duration // since when
@@ -233,8 +234,10 @@ func (a *futuresAccount) followGrid(c *contracts, e *sim.JournalEntry, before fl
 		result := c.ownCash + c.funding
 		g.highest = max(g.highest, result)
 		if err != nil || e.Type != exchange.Limit || g.lost > 0 { // its own sale does not resize the lots
-			g.lost = max(g.lost, g.highest-result)
+			unread := max(0, c.funding-g.funded) // a start can precede the bill for funding that the position has received
+			g.lost = max(g.lost, g.highest-result+unread)
 		}
+		g.funded = c.funding
 		g.entries = 0
 	}
 }
