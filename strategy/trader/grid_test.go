@@ -27,6 +27,7 @@ type ladder struct {
 	losesNext   func(exchange.OrderRequest) bool // the next order that it matches gets no answer, and does not arrive; it may be nil
 	lost        string                           // the latest such order
 	postponed   []exchange.Bill                  // what each read of the bills finds, and has to pass again later
+	pauses      bool                             // nothing more is answered
 	deniesStops bool                             // cancellations and queries find no stop
 	refuses     func(exchange.OrderRequest) bool // the orders that it matches find nothing to reduce; it may be nil
 	beforeEntry func()                           // is called once, before the next entry fills; it may be nil
@@ -89,7 +90,7 @@ func (l *ladder) runs(duration exchange.Micros) {
 
 // answer answers requests until the book has no more.
 func (l *ladder) answer() {
-	for more := true; more; {
+	for more := true; more && !l.pauses; {
 		readsPosition := l.Bills.TakePositionRequest()
 		if readsPosition {
 			l.Bills.PositionRead(l.now, l.now, l.terms.Signed(l.size))
@@ -427,6 +428,61 @@ func TestGridResumedAfterALiquidationBeyondItsStopPrice(t *testing.T) {
 		l.readsBills(&exchange.Bill{ID: 70, Time: fill.Time, Liquidation: true, Fill: &fill})
 		l.wantEnded(strategy.EndedAtStop)
 	})
+}
+
+// After an outage, the bill of the deleveraging comes before the stop's fill.
+func TestGridResumedAfterItsStopHadClosedTheRestOfADeleveraging(t *testing.T) {
+	eachLadder(t, perpetualGrids, func(l *ladder) {
+		l.adds("0.99")
+		l.runs(5 * second)
+		stop := l.resting(exchange.StopLoss)[0]
+		fill := exchange.Fill{TradeID: 70, Side: l.terms.Mirror(exchange.Sell), Price: l.mirror("0.95"), Quantity: amount("100"), Time: l.now}
+		l.now += second
+		l.readsBills(&exchange.Bill{ID: 70, Time: fill.Time, Fill: &fill})
+		l.size = l.size.Sub(fill.Quantity)
+		rest := l.orders[stop]
+		rest.Quantity = l.size
+		l.orders[stop] = rest
+		l.fills(stop, l.mirror("0.85").String())
+		l.wantEnded(strategy.EndedAtStop)
+	})
+}
+
+// The exchange refuses a sale as if the stop claimed the contracts. The price falls before or after the reads that set the stop aside.
+func TestGridAddedWhileItsStopWasSetAside(t *testing.T) {
+	isOpenStop := func(o strategy.Order) bool { return o.Type == exchange.StopLoss && o.State == strategy.Open }
+	for _, readsFirst := range []bool{false, true} {
+		eachLadder(t, perpetualGrids, func(l *ladder) {
+			reads := func() {
+				l.Bills.PositionRead(l.now, l.now, l.terms.Signed(l.size))
+				l.BillsRead(l.now, l.now)
+			}
+			l.adds("0.99")
+			l.moves("1.085")
+			l.refuses = func(r exchange.OrderRequest) bool {
+				l.pauses = l.pauses || r.Type == exchange.Market
+				return r.Type == exchange.Market
+			}
+			l.sells() // three more lots are due
+			if readsFirst {
+				reads()
+			}
+			l.trades++
+			l.price = l.mirror("0.95").String()
+			l.now += second / 10 // the sale is still delayed
+			l.Trade(l.now, exchange.Trade{ID: l.trades, Time: l.now, Price: exchange.MustParseUnits(l.price)})
+			reads()
+			l.refuses, l.pauses = nil, false
+			stop := l.Position(0).Orders[slices.IndexFunc(l.Position(0).Orders, isOpenStop)]
+			if adds := l.Position(0).LastEntry().Live(); adds == stop.Canceling || adds == readsFirst {
+				l.t.Fatalf("an addition is live: %t; the stop is being cancelled: %t", adds, stop.Canceling)
+			}
+			l.runs(5 * second)
+			l.moves("0.95")
+			l.wantLots(7)
+			l.wantOneStop()
+		})
+	}
 }
 
 func TestLargerStepSizeFrozeAGrid(t *testing.T) {
