@@ -127,7 +127,8 @@ func (a *futuresAccount) record(e sim.JournalEntry) {
 	if strings.HasSuffix(e.Symbol, e.CommissionAsset+exchange.PerpetualSuffix) {
 		fee = e.Commission.InexactFloat64()
 	} else if e.CommissionAsset == "BNB" {
-		fee = e.Commission.InexactFloat64() * priceOfBNB.Float()
+		// The manual values it at the discounted rate. The BNB itself is rounded, which adds up over the many fills of a grid.
+		fee = 0.9 * perpetualFee * e.Quantity.Mul(e.Price).InexactFloat64()
 		c.feesInBNB += fee
 	}
 	switch {
