@@ -85,5 +85,13 @@ func (r *gridRun) command(symbol string) {
 	if !same(r.held(symbol), 0) {
 		r.checks(caseOfCommand(kind))
 	}
-	r.insistOn(symbol, r.dice.gridCommand(kind, r.books[symbol].direction))
+	command := r.dice.gridCommand(kind, r.books[symbol].direction)
+	after := r.termsOf(symbol)
+	command.mean(&after)
+	var lost float64
+	r.venue.futures.withGrid(symbol, func(c *contracts) { lost = c.grid.lost })
+	if kind == "budget" && after.budget < 1.5*lost { // it is refused if the losses leave too little for the lots
+		return
+	}
+	r.insistOn(symbol, command)
 }

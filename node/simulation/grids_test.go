@@ -276,7 +276,19 @@ func (r *gridRun) recover() {
 	}
 	time.Sleep(raceBound)
 	for _, symbol := range r.symbols {
+		r.awaitLiquidation(symbol)
 		r.restart(symbol)
+	}
+}
+
+// awaitLiquidation waits until the nodes know that the account no longer has a position. A late bill can still end its grid.
+func (r *gridRun) awaitLiquidation(symbol string) {
+	for end := r.now() + followBound; same(r.held(symbol), 0) && r.now() < end; time.Sleep(time.Second) {
+		var open []api.Position
+		r.insist(http.MethodGet, "/positions?symbol="+symbol, nil, &open)
+		if !slices.ContainsFunc(open, func(p api.Position) bool { return p.Held.IsPositive() }) {
+			return
+		}
 	}
 }
 

@@ -524,3 +524,18 @@ func TestGridResumedAfterItsPositionsOwnStop(t *testing.T) {
 		l.wantEnded(strategy.EndedAtStop)
 	})
 }
+
+func TestLowerBudgetLeftAGridMoreThanAllItsLots(t *testing.T) {
+	eachLadder(t, perpetualGrids, func(l *ladder) {
+		l.adds("0.89")
+		l.wantLots(10)
+		before := l.size
+		l.set(func(s *strategy.Settings) { s.Budget = amount("500") })
+		l.runs(10 * second)
+		if off := l.size.Add(l.size).Sub(before).Abs(); off.GreaterThan(amount("2")) { // the lots are rounded
+			l.t.Errorf("the account holds %s, want half of %s", l.size, before)
+		}
+		l.wantOneStop()
+		l.sells()
+	})
+}

@@ -92,7 +92,8 @@ func (g *contracts) outlook(m strategy.Market, s *strategy.Settings, p strategy.
 	case o.Reopens:
 		o.Loss = sell(&p, p.Held, m.Price, m.Fee)
 	case p.Held.Sign() > 0 && (s.Status == strategy.On || s.Status == strategy.Shutdown):
-		if sale, left := g.sale(&strategy.Position{Held: p.Held}, m.Price, decimal.Zero); !g.Better(sale.Price, m.Price) {
+		sale, left := g.sale(&strategy.Position{Held: p.Held}, m.Price, decimal.Zero)
+		if sale.Price.IsZero() || !g.Better(sale.Price, m.Price) {
 			o.Loss = sell(&p, p.Held.Sub(left), m.Price, m.Fee)
 		}
 	}

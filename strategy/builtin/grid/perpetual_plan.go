@@ -102,13 +102,14 @@ func (g *contracts) wholeLots(quantity decimal.Decimal) int {
 }
 
 // sale returns the sale of the last lot, and the quantity that it leaves. If the price has passed it without an order there, it
-// includes all lots that the price has passed.
+// includes all lots that the price has passed. What exceeds the lots of all levels, as after a lower budget, is sold at once.
 func (g *contracts) sale(p *strategy.Position, price, sold decimal.Decimal) (t strategy.TargetOrder, left decimal.Decimal) {
 	t = strategy.TargetOrder{Side: exchange.Sell, Short: g.Short}
 	last := p.Last(exchange.Sell, 0)
 	lots := g.wholeLots(p.Held)
 	rest := g.symbol.FloorQuantity(p.Held.Sub(g.size(lots))) // after a change of the step size, it can be too small for an order
-	if lots == len(g.lines)-1 || rest.IsZero() && lots > 0 {
+	isFull := lots == len(g.lines)-1
+	if isFull || rest.IsZero() && lots > 0 {
 		lots--
 	}
 	if last.Live() && last.Type == exchange.Market {
@@ -118,7 +119,11 @@ func (g *contracts) sale(p *strategy.Position, price, sold decimal.Decimal) (t s
 	for !last.Live() && lots > 0 && g.Better(price, g.lines[lots-1]) {
 		lots--
 	}
-	t.Price, left = g.lines[lots], g.size(lots)
+	t.Price = g.lines[lots]
+	if isFull && rest.Sign() > 0 && !g.Better(price, t.Price) {
+		t.Price, lots = decimal.Zero, len(g.lines)-1
+	}
+	left = g.size(lots)
 	if lots > 0 {
 		t.Quantity = sold.Add(p.Held).Sub(left)
 	}
