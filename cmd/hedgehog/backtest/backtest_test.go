@@ -398,7 +398,7 @@ func TestBacktestErrors(t *testing.T) {
 		{"XRPETH --set profit_target=1 --file " + dump, program.ExitUsage, "profit_target 100%: want 0.01% to 50%; see"},
 		{"XRPETH --budget -1 --file " + dump, program.ExitUsage, "budget -1: want more than 0, in the quote asset; see"},
 		{"XRPETH --stop-loss 5 --file " + dump, program.ExitUsage, `--stop-loss "5": want a percentage such as 5%; see`},
-		{"XRPETH --strategy gird --file " + dump, program.ExitUsage, `strategy "gird": want one of dca, dca-short, grid, naive, reversion, trend; see`},
+		{"XRPETH --strategy gird --file " + dump, program.ExitUsage, `strategy "gird": want one of dca, dca-short, grid, grid-long, grid-short, naive, reversion, trend; see`},
 		{"XRPETH --strategy trend --set fast=30 --file " + dump, program.ExitUsage, "fast 30, slow 26: want fast to be less than slow; see"},
 		{"XRPETH --book other --data-dir " + dir, program.ExitUsage, `--book "other": XRPETH has no such strategy; see`},
 		{"XRPETH --budget 1e9 --file " + dump, program.ExitUsage, `--budget "1e9": want a decimal number such as 0.001`},
