@@ -294,6 +294,7 @@ async function useCoins(page, w, user) {
 async function useWorkbench(page, w, user) {
   const [bench, dialog] = [benchOf(page), dialogOf(page)];
   const [sliders, exits] = [page.locator(".sliders"), page.locator("[popover] .form")];
+  await button(page, `Symbol: ${spot[0]}`).waitFor(); // the node's first
   for (let step = 0; step < 24; step++) {
     const before = await subjectIn(page);
     const action = user.below(10);

@@ -197,8 +197,10 @@ export type Market = ReturnType<typeof useMarket>;
 /** Returns the setup, and what the node has stored for it. */
 function useMarket() {
   const [chosen, setChosen] = useState(readSetup);
-  const [first] = useState(() => status.peek()?.symbols?.[0]?.symbol ?? "BTCUSDT");
-  const symbol = chosen.symbol || first;
+  // The first status can arrive after the workbench has opened. Later ones do not change the symbol.
+  const first = useRef("");
+  if (!first.current && status.value) first.current = status.value.symbols?.[0]?.symbol ?? "BTCUSDT";
+  const symbol = chosen.symbol || first.current || "BTCUSDT";
   // A symbol outside of the basket is tested alone.
   const setup = { ...chosen, symbol, symbols: chosen.symbols.includes(symbol) ? chosen.symbols : [] };
   const history = useHistory(setup.symbol, setup.symbols);
