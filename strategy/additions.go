@@ -20,7 +20,9 @@ type Addition struct {
 
 // Additions are all that came after Oldest. A command that sets one has its version. A node leaves one out of a user's change while
 // it stays at its default.
-var Additions = []Addition{{Version: V16, Strategy: "grid-long"}, {Version: V16, Strategy: "grid-short"}}
+var Additions = []Addition{
+	{Version: PerpetualGrids.Since(), Strategy: "grid-long"}, {Version: PerpetualGrids.Since(), Strategy: "grid-short"},
+}
 
 // String returns the name for a message.
 func (a Addition) String() string {

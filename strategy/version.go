@@ -59,6 +59,7 @@ const (
 	LossesReduceBudget  = Gate(V16) // net losses reduce every budget, and no change of settings undoes them
 	Earmarks            = Gate(V16) // the money of the buy orders that a shutdown cancels is kept for their book
 	FeesInProfit        = Gate(V16) // profits include the commissions in other assets, so loss limits do not deduct them
+	PerpetualGrids      = Gate(V16) // the strategies grid-long and grid-short exist
 	OwnCoinsAdopted     = Gate(V16) // a book can begin with coins that the user owns
 )
 

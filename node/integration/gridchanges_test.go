@@ -26,6 +26,7 @@ func withScaledGrids(t *testing.T, test func(scaledRun)) {
 				passFullHour()
 				p := problemCase{futures: true, adds: true, okx: sign < 0, history: 3 * time.Minute}
 				r := scaledRun{&ladderRun{problemRun: startProblemRun(t, p), sign: sign}}
+				r.contracts.profitRounding = decimal.New(5, -8)
 				r.hold(99, 3*time.Second)
 				const start = `{"symbols":[%q],"store":false,"trading":{"strategy":%q,"budget":"%d","leverage":3,"stop_price":"%.4f",` +
 					`"max_losses":"1","params":{"lower":"0.45","upper":"0.55"}}}`

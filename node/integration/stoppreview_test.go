@@ -83,7 +83,7 @@ func TestThePreviewOfAStopEqualsTheJournalAfterASteadyFall(t *testing.T) {
 	signals := map[string]string{"trend": `{"minutes":"1","fast":"2","slow":"3"}`, "reversion": `{"minutes":"1","period":"2"}`}
 	waves := func() float64 { return 1 + math.Copysign(0.0002, float64(time.Now().Minute()%6)-2.5) }
 	for _, d := range builtin.Definitions() {
-		if d.IsShort() { // it needs a perpetual: see TestTheRiskOfADealIsWhatItsStopCosts
+		if d.NeedsPerpetual() { // see TestTheRiskOfADealIsWhatItsStopCosts, and the tests of grid.OutlookOf
 			continue
 		}
 		for _, stop := range []string{`"stop_loss":"5%"`, `"stop_loss":"15%"`, `"trailing_stop":"3%"`} {

@@ -86,7 +86,8 @@ func folderIn(root, path string) (folder string, inside bool) {
 }
 
 func TestPackagesImportInOneDirectionOnly(t *testing.T) {
-	out, err := exec.CommandContext(t.Context(), "go", "list", "-json=ImportPath,Imports", "hedgehog/...").Output()
+	// A pattern of import paths would need the go.mod of every module in the graph, which a build does not download.
+	out, err := exec.CommandContext(t.Context(), "go", "list", "-json=ImportPath,Imports", "../../../...").Output()
 	if err != nil {
 		t.Fatalf("go list: %v", err)
 	}

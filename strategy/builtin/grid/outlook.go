@@ -69,11 +69,11 @@ func OutlookOf(d *strategy.Definition, m strategy.Market, s *strategy.Settings, 
 		return Outlook{}, err
 	}
 	memory, _ := d.DecodeMemory(stored) // another strategy's counts as none
-	kept, _ := g.recall(memory, new(strategy.Position))
-	g.lot = kept.Lot
 	if held == nil {
 		held = new(strategy.Position)
 	}
+	kept, _ := g.recall(memory, held, s.Status == strategy.On)
+	g.lot = kept.Lot
 	return g.outlook(m, s, *held), nil
 }
 

@@ -23,11 +23,13 @@ type purchase struct {
 	Price    decimal.Decimal `json:"price"` // with the fee
 }
 
-// recall returns the memory for a position, and whether it differs from the stored one.
-func (g *contracts) recall(stored any, p *strategy.Position) (h holding, changed bool) {
+// recall returns the memory for a position, and whether it differs from the stored one. A position with another leverage keeps its lots
+// while the grid may not buy, and so cannot reopen it.
+func (g *contracts) recall(stored any, p *strategy.Position, mayBuy bool) (h holding, changed bool) {
 	h, _ = stored.(holding)
 	h.Lot = g.symbol.FloorQuantity(h.Lot) // the exchange can change its step size
-	if h.Settings != g.settings || h.Lot.Sign() <= 0 {
+	keepsLots := !mayBuy && g.hasOtherLeverage(p)
+	if h.Settings != g.settings && !keepsLots || h.Lot.Sign() <= 0 {
 		h.Settings, h.Lot = g.settings, g.newLot()
 		changed = true
 	}

@@ -18,7 +18,7 @@ func (g *contracts) Decide(in *strategy.Input) (strategy.Plan, error) {
 	if p == nil {
 		p = &strategy.Position{Terms: g.Terms}
 	}
-	memory, changed := g.recall(in.Memory, p)
+	memory, changed := g.recall(in.Memory, p, !in.NoPurchases)
 	g.lot = memory.Lot
 	if g.lot.IsZero() {
 		return strategy.Plan{}, errNoLot
@@ -42,10 +42,10 @@ func (g *contracts) plan(in *strategy.Input, p *strategy.Position) (plan strateg
 		plan.Orders = append(in.Spare, strategy.TargetOrder{Side: exchange.Buy, Short: g.Short, Leg: entry.Leg, Keep: true}, closeAll)
 		return plan, decimal.Zero
 	}
-	switch hasOtherLeverage := p.Held.Sign() > 0 && p.Leverage != g.leverage; {
+	switch {
 	case p.Short != g.Short: // another strategy has left it
 		return strategy.Plan{Orders: append(in.Spare, closeAll)}, decimal.Zero
-	case hasOtherLeverage && !in.NoPurchases: // a position keeps its leverage, which the lots and the stop price must suit
+	case g.hasOtherLeverage(p) && !in.NoPurchases: // a position keeps its leverage, which the lots and the stop price must suit
 		return strategy.Plan{Orders: append(in.Spare, closeAll)}, p.Held
 	}
 	plan.Orders = in.Spare
@@ -75,6 +75,10 @@ func (g *contracts) plan(in *strategy.Input, p *strategy.Position) (plan strateg
 		plan.Wake.Below = g.lines[lots]
 	}
 	return plan, reopened
+}
+
+func (g *contracts) hasOtherLeverage(p *strategy.Position) bool {
+	return p.Held.Sign() > 0 && p.Leverage != g.leverage
 }
 
 // progress returns the leg of a position's next entry, what its sales have sold, and its latest order with a fill. All sales have leg 0.
