@@ -198,8 +198,9 @@ func TestPerpetualGridWithoutARangeGetsOneAroundTheFirstPrice(t *testing.T) {
 
 func TestPerpetualGridRefusesUnsafeSettings(t *testing.T) {
 	bothSides(t, func(t *testing.T, side int) {
+		needsStop := "needs a --stop-price " + map[int]string{1: "below 90", -1: "above 110"}[side]
 		for want, change := range map[string]func(*backtest.Config){
-			"needs a --stop-price":    func(c *backtest.Config) { c.Settings.StopPrice = decimal.Zero },
+			needsStop:                 func(c *backtest.Config) { c.Settings.StopPrice = decimal.Zero },
 			"is not beyond the range": func(c *backtest.Config) { c.Settings.StopPrice = inDollars(10000 - side*1000) },
 			"a leverage of at most 3": func(c *backtest.Config) { c.Settings.Leverage = 4 },
 			"without --stop-loss":     func(c *backtest.Config) { c.Settings.StopLoss = d("0.1") },

@@ -253,6 +253,9 @@ func TestRiskOfAChangedGridLeftOutItsPosition(t *testing.T) {
 		time.Sleep(10 * time.Second)
 		held := func(exit float64) float64 { return r.lossOf(5*lot, 99, exit) + r.lossOf(4*lot, 91.8, exit) }
 		wantLoss(`"budget":"900"`, 3, held(86)+r.lossOf(9*(larger-lot), 91.8, 86)+r.lossOf(larger, 90, 86))
+		half := r.lot(300, 3) // ten of these stay, and the rest is sold at once
+		average := (5*99 + 4*91.8) / 9
+		wantLoss(`"budget":"300"`, 3, r.lossOf(9*lot-10*half, average, 91.8)+r.lossOf(10*half, average, 86))
 		warnings := wantLoss(`"leverage":2`, 2, held(91.8)+r.lossOf(9*smaller, 91.8, 86)+r.lossOf(smaller, 90, 86))
 		wantTexts(r.t, warnings, "stays closed while a loss limit or a budget limit blocks entries")
 
