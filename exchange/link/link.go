@@ -42,6 +42,9 @@ type Link struct {
 	log      *slog.Logger
 	pool     atomic.Pointer[pool]
 
+	// clockDoubted makes Run measure the clock at once.
+	clockDoubted chan struct{}
+
 	// badFrames limits the log of invalid messages.
 	badFrames rate.Sometimes
 
@@ -63,6 +66,7 @@ func New(cfg exchange.Config, p Protocol, log *slog.Logger) *Link {
 	}
 	l := &Link{cfg: cfg, protocol: p, log: log, badFrames: rate.Sometimes{First: 10, Interval: 10 * time.Second}}
 	l.pool.Store(l.newPool())
+	l.clockDoubted = make(chan struct{}, 1)
 	l.Clock = &Clock{sample: p.SampleClock, banned: p.Banned, now: cfg.Now, maxAge: 2 * cfg.ClockRefresh, measuring: make(chan struct{}, 1)}
 	return l
 }
@@ -80,6 +84,7 @@ func (l *Link) Run(ctx context.Context) error {
 		}
 		select {
 		case <-ticker.C:
+		case <-l.clockDoubted:
 		case <-ctx.Done():
 			return context.Cause(ctx)
 		}

@@ -65,8 +65,8 @@ func signAgain(r *Request, req *http.Request, old Stamp) Stamp {
 
 // Send calls attempt, which sends a request once. If the exchange rejects the timestamp, Send repeats the request once. That is
 // safe because a rejected request was not executed. Before, it measures the exchange's clock, unless the delay explains the
-// rejection: measuring takes longer than an order may wait.
-func (l *Link) Send(ctx context.Context, path string, attempt func() (Response, error)) (Response, error) {
+// rejection: measuring takes longer than an order may wait. deadline is that of the request, or 0.
+func (l *Link) Send(ctx context.Context, path string, deadline exchange.Micros, attempt func() (Response, error)) (Response, error) {
 	resp, err := attempt()
 	switch {
 	case !l.isStale(resp, err):
@@ -77,8 +77,10 @@ func (l *Link) Send(ctx context.Context, path string, attempt func() (Response, 
 		l.log.Info("request expired on its way to the exchange", "path", path)
 	default:
 		l.log.Info("exchange rejected a timestamp, measuring its clock", "path", path)
-		if _, err := l.Clock.Replace(ctx, resp.Stamp.Clock); err != nil {
-			return Response{}, err
+		if errClock := l.measureUntil(ctx, resp.Stamp.Clock, deadline); errors.Is(errClock, exchange.ErrMissedDeadline) {
+			return resp, err
+		} else if errClock != nil {
+			return Response{}, errClock
 		}
 	}
 	leftInTime := resp.Stamp.Clock.Exchange(resp.Sent).Before(resp.Stamp.Expires()) // no handshake has made it late
@@ -90,6 +92,24 @@ func (l *Link) Send(ctx context.Context, path string, attempt func() (Response, 
 		err = &lateError{resp.Received.Sub(resp.Sent), err}
 	}
 	return resp, err
+}
+
+// measureUntil replaces an estimate of the clock. At the deadline it leaves that to Run, so that a slow line does not keep
+// the caller from learning that its order was rejected.
+func (l *Link) measureUntil(ctx context.Context, old exchange.ClockEstimate, deadline exchange.Micros) error {
+	ctx, cancel, err := l.WithDeadline(ctx, deadline)
+	if err != nil {
+		return err
+	}
+	defer cancel()
+	if _, err = l.Clock.Replace(ctx, old); err == nil || !errors.Is(context.Cause(ctx), exchange.ErrMissedDeadline) {
+		return err
+	}
+	select {
+	case l.clockDoubted <- struct{}{}:
+	default:
+	}
+	return context.Cause(ctx)
 }
 
 // isStale reports whether the exchange has rejected the timestamp of a request.

@@ -77,7 +77,7 @@ func (c *Client) read(ctx context.Context, r request) (response, error) {
 
 // send sends a request, and repeats it once if the exchange rejects its timestamp.
 func (c *Client) send(ctx context.Context, r request) (resp response, err error) {
-	resp.Response, err = c.link.Send(ctx, r.path, func() (link.Response, error) {
+	resp.Response, err = c.link.Send(ctx, r.path, r.deadline, func() (link.Response, error) {
 		answer, err := c.attempt(ctx, r)
 		resp.data = answer.data
 		return answer.Response, err
