@@ -246,6 +246,21 @@ func TestBacktestChoosesTheCandlesThatFit(t *testing.T) {
 	}
 }
 
+func TestDownloadedWarmUpBecameThePeriodOfLaterBacktests(t *testing.T) {
+	a, dir := newFullArchive(t, "SOLUSDT"), t.TempDir()
+	if r := a.run(t, dir, "data download SOLUSDT --timeframe 15m --from 2025-03-01 --to 2025-03-09"); r.Code != program.ExitOK {
+		t.Fatal(r)
+	}
+	const line = "backtest SOLUSDT --strategy dca --candles"
+	want, _ := a.mustBacktest(t, dir, line)
+	for _, start := range []string{"2025-03-01", "2025-03-04"} {
+		a.mustBacktest(t, dir, "backtest SOLUSDT --strategy trend --to 2025-03-09 --from "+start)
+		if got, notes := a.mustBacktest(t, dir, line); got.From != want.From || got.To != want.To {
+			t.Errorf("after a warm-up until %s: tested %d to %d, want %d to %d: %s", start, got.From, got.To, want.From, want.To, notes)
+		}
+	}
+}
+
 func TestBacktestOfTodayNamesTheEndOfTheArchive(t *testing.T) {
 	a := newFullArchive(t, "SOLUSDT")
 	r := a.run(t, t.TempDir(), "backtest SOLUSDT --from "+daysAgo(0).Format(time.DateOnly))

@@ -219,6 +219,10 @@ func TestTheCandlesThatCoverMostAreChosen(t *testing.T) {
 		{days: 2, hoursFromDay: 30, hours: 240, want: 60}, // the days begin earlier, but are few
 		{days: 40, hoursFromDay: 30, hours: 240, want: 1440},
 		{days: 10, hoursFromDay: 0, hours: 230, want: 60},
+		{days: 1001, hoursFromDay: 1001, hours: 240, want: 60}, // the days are a warm-up
+		{days: 1001, hoursFromDay: 991, hours: 240, want: 1440},
+		{days: 1100, hoursFromDay: 1100, hours: 240, want: 1440},
+		{days: 365, hoursFromDay: 365, hours: 240, want: 1440},
 	} {
 		db := mustOpen(t)
 		put := func(minutes, fromDay, count int) {

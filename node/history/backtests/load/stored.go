@@ -137,10 +137,12 @@ func (s Source) hasTrades(ctx context.Context, db *storage.DB) (found bool, err 
 }
 
 // chooseCandles selects the shortest stored candles in the period. It selects longer candles only if they cover more of it, by
-// more than their length, and than the day by which the archive lags. It reports whether there are any.
+// more than their length, and than the day by which the archive lags. Without a start, it passes over longer candles that are only
+// a warm-up. It reports whether there are any.
 func (s *Source) chooseCandles(ctx context.Context, db *storage.DB, lengths []int) (found bool, err error) {
 	wanted := periodOf(s.From, s.To)
 	var stored []int
+	extents := make(map[int]period)
 	for _, length := range lengths { // shorter candles first
 		first, last, ok, err := db.Market.CandlePeriod(ctx, s.Symbol, length)
 		if err != nil {
@@ -148,6 +150,7 @@ func (s *Source) chooseCandles(ctx context.Context, db *storage.DB, lengths []in
 		}
 		if ok && last >= wanted.from && first < wanted.to {
 			stored = append(stored, length)
+			extents[length] = wanted.within(period{first, last + exchange.Minutes(length)})
 		}
 	}
 	if len(stored) == 1 { // looking for holes takes time
@@ -156,6 +159,9 @@ func (s *Source) chooseCandles(ctx context.Context, db *storage.DB, lengths []in
 	}
 	var longest exchange.Micros
 	for _, length := range stored {
+		if found && s.From == 0 && isWarmUp(length, extents[length], extents[s.Minutes]) {
+			continue
+		}
 		covered, err := candleTime(ctx, db, s.Symbol, length, wanted)
 		if err != nil {
 			return false, err
@@ -166,6 +172,17 @@ func (s *Source) chooseCandles(ctx context.Context, db *storage.DB, lengths []in
 		}
 	}
 	return found, nil
+}
+
+// isWarmUp reports whether the candles of a length cover what a backtest downloads before a start within the shorter candles.
+// Downloads are rounded to whole days.
+func isWarmUp(minutes int, candles, shorter period) bool {
+	warmUp := exchange.Minutes(strategy.MaxCandles * minutes)
+	rounding := exchange.Minutes(minutes) + exchange.Day
+	isComplete := candles.length() >= warmUp
+	beginsNoEarlier := candles.from >= shorter.from-warmUp-rounding
+	endsWithin := candles.to >= shorter.from-rounding && candles.to < shorter.to-rounding
+	return isComplete && beginsNoEarlier && endsWithin
 }
 
 // fitCandles chooses the stored candles again if they do not divide those that the strategy needs, as with 3m and 5m. Candles that
