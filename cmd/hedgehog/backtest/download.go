@@ -233,8 +233,12 @@ func (m *completer) continueWithout(setup *load.Setup, failure error) error {
 		return err
 	}
 	if i := slices.IndexFunc(lacking, m.triedSymbol); i >= 0 {
-		return fmt.Errorf("%s has no prices for most of the period, and their download has failed: %w; %s",
-			lacking[i], failure, importAdvice)
+		advice := importAdvice
+		hasSome := func(p load.Part) bool { return p.Source.Symbol == lacking[i] && p.Source.Missing == nil }
+		if slices.ContainsFunc(setup.Parts, hasSome) {
+			advice = "choose a stored period with --from and --to, or " + advice
+		}
+		return fmt.Errorf("%s has no prices for most of the period, and their download has failed: %w; %s", lacking[i], failure, advice)
 	}
 	missing, err := m.missing(setup)
 	for _, r := range missing {

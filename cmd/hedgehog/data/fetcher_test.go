@@ -344,6 +344,8 @@ func TestBacktestWithoutNetwork(t *testing.T) {
 	for _, line := range []string{"SOLUSDT --from 2025-03-01 --to 2025-04-01", "ETHUSDT --from 90d", "--top 5 --from 90d"} {
 		programtest.CheckFailureContains(t, offline.run(t, dir, "backtest "+line), program.ExitFailure, "hedgehog data import FILE")
 	}
+	openEnded := offline.run(t, dir, "backtest SOLUSDT --from 2025-03-01")
+	programtest.CheckFailureContains(t, openEnded, program.ExitFailure, "choose a stored period with --from and --to")
 }
 
 func TestBacktestDownloadsThroughTheRunningNode(t *testing.T) {
