@@ -97,8 +97,8 @@ func comparedAtNode(c *cli.Context, db *storage.DB, cluster *local.Cluster) (api
 				return q, nil
 			}
 			setup, err := load.Open(c.Context, db, load.Request{
-				Options: load.Options{From: q.FromUS, To: q.ToUS}, Symbols: []string{symbol}, Strategies: []load.Strategy{{}},
-				Book: book.Book, GuessRules: true, Fetch: cluster.Fetch,
+				Options: load.Options{From: q.FromUS, To: q.ToUS, Recorded: true}, Symbols: []string{symbol},
+				Strategies: []load.Strategy{{}}, Book: book.Book, GuessRules: true, Fetch: cluster.Fetch,
 			})
 			if portfolio.Is(&book) || book.Signal != "" || err == nil && setup.Parts[0].Source.Missing != nil {
 				q.Book, q.Symbol = book.Book, symbol

@@ -304,3 +304,16 @@ func TestImportDeletesNoRecordings(t *testing.T) {
 		}
 	}
 }
+
+// The node's comparison is for symbols without recorded trades, and takes no --latency.
+func TestImportedCandlesHidRecordedTradesFromCompareLive(t *testing.T) {
+	dir := t.TempDir()
+	_, url := startGenerating(t, dir)
+	programtest.MustRun(t, "trade", "start", "XRPUSDT", "--strategy", "dca", "--stop-loss", "15%", "--node", url)
+	programtest.MustRun(t, "data", "download", "XRPUSDT", "--from", "10m", "--node", url)
+	programtest.MustRun(t, "data", "import", flatCandles(t, "XRPUSDT", daysAgo(10), 48), "--node", url)
+	r := programtest.Run(t.Context(), "backtest", "XRPUSDT", "--compare-live", "--latency", "1ms", "--data-dir", dir)
+	if r.Code == program.ExitUsage {
+		t.Errorf("the recorded trades were not used: %s", r.Stderr)
+	}
+}
