@@ -29,7 +29,7 @@ func TestReleasedNodeGoesBackAfterAnUpgrade(t *testing.T) {
 	c := openMarket(t, []string{"BTCUSDT", "ETHUSDT", later})
 	c.symbols = c.symbols[:2]
 	c.profile = "lan"
-	c.naive = "--set chunks=3 --stop-loss 20%"
+	c.naive = "--set chunks=3 --stop-loss 13%" // within the exchange's price band, and beyond the swings of the price
 	c.placeNode = func(m *member) {
 		m.bind = commandtest.NodeAddress(t)
 		m.at = runs(*releasedProgram)
@@ -38,7 +38,7 @@ func TestReleasedNodeGoesBackAfterAnUpgrade(t *testing.T) {
 	c.trade()
 	n1 := c.members["n1"]
 	c.ask(n1, "buy", "BTCUSDT", "--spend", "100")
-	c.ask(n1, "trade", "settings", "BTCUSDT", "--book", "manual", "--stop-loss", "20%")
+	c.ask(n1, "trade", "settings", "BTCUSDT", "--book", "manual", "--stop-loss", "13%")
 	eventuallyEvery(t, 100*time.Millisecond, "a stop for each position", func() bool { return len(c.withoutStop()) == 0 })
 
 	c.stop("n1")
