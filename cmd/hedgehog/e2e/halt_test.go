@@ -116,7 +116,11 @@ func (c *cluster) awaitNewTrades(after time.Time) {
 	c.t.Helper()
 	for _, symbol := range c.symbols {
 		eventuallyEvery(c.t, 50*time.Millisecond, "new trades of "+symbol, func() bool {
-			trades, err := c.members[c.owners()[symbol]].client.Trades(c.t.Context(), symbol, 1)
+			owner := c.members[c.owners()[symbol]]
+			if owner == nil { // the symbol is moving
+				return false
+			}
+			trades, err := owner.client.Trades(c.t.Context(), symbol, 1)
 			return err == nil && len(trades) == 1 && trades[0].TradeTime.Time().After(after.Add(2*time.Second))
 		})
 	}

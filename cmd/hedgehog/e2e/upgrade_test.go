@@ -82,34 +82,11 @@ func (c *cluster) upgrade(through string, after environment, version string) {
 		processes = append(processes, m.daemon)
 	}
 
-	upgrade := program(t.Context(), t, "cluster", "upgrade", "--to", version, "--yes", "--json", "--node", c.members[through].url)
-	var stderr bytes.Buffer
-	upgrade.Stderr = &stderr
-	output, err := upgrade.StdoutPipe()
-	if err != nil {
-		t.Fatal(err)
-	}
-	if err := upgrade.Start(); err != nil {
-		t.Fatal(err)
-	}
 	var order []string
-	for lines := bufio.NewScanner(output); lines.Scan(); {
-		var event struct{ Event, Node string }
-		if err := json.Unmarshal(lines.Bytes(), &event); err != nil {
-			t.Fatalf("%v: %s", err, lines.Text())
-		}
-		if event.Event != "install" {
-			continue
-		}
-		order = append(order, event.Node)
-		c.stop(event.Node)
-		c.members[event.Node].at = after
-		c.start(event.Node)
-		processes = append(processes, c.members[event.Node].daemon)
-	}
-	if err := upgrade.Wait(); err != nil {
-		t.Fatalf("%v: %s", err, &stderr)
-	}
+	c.followUpgrade(through, after, version, func(m *member) {
+		order = append(order, m.name)
+		processes = append(processes, m.daemon)
+	})
 	if len(order) != 3 || order[2] != leader {
 		t.Errorf("upgraded %v, want all nodes and the leader %s last", order, leader)
 	}
@@ -135,6 +112,38 @@ func (c *cluster) upgrade(through string, after environment, version string) {
 	slices.Sort(pauses)
 	t.Logf("%d hand-overs: median %s, at most %s", len(pauses), pauses[len(pauses)/2], pauses[len(pauses)-1])
 	c.finish()
+}
+
+// followUpgrade runs "hedgehog cluster upgrade" on the named node. It restarts each node that the command names in the new
+// environment, and then calls installed.
+func (c *cluster) followUpgrade(through string, after environment, version string, installed func(*member)) {
+	t := c.t
+	upgrade := program(t.Context(), t, "cluster", "upgrade", "--to", version, "--yes", "--json", "--node", c.members[through].url)
+	var stderr bytes.Buffer
+	upgrade.Stderr = &stderr
+	output, err := upgrade.StdoutPipe()
+	if err != nil {
+		t.Fatal(err)
+	}
+	if err := upgrade.Start(); err != nil {
+		t.Fatal(err)
+	}
+	for lines := bufio.NewScanner(output); lines.Scan(); {
+		var event struct{ Event, Node string }
+		if err := json.Unmarshal(lines.Bytes(), &event); err != nil {
+			t.Fatalf("%v: %s", err, lines.Text())
+		}
+		if event.Event != "install" {
+			continue
+		}
+		c.stop(event.Node)
+		c.members[event.Node].at = after
+		c.start(event.Node)
+		installed(c.members[event.Node])
+	}
+	if err := upgrade.Wait(); err != nil {
+		t.Fatalf("%v: %s", err, &stderr)
+	}
 }
 
 // pausesOfTrading returns how long symbols had no trader while they moved between nodes, according to the
