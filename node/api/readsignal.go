@@ -297,7 +297,7 @@ func (s *Signal) setPosition(text string) error {
 	case position != "":
 		s.Position = position
 	case text == "":
-		return errors.New(`want a "weight", the "position" long, flat or short, or the "action" enter_long or exit_long: ` +
+		return errors.New(`want "weight", "position" long, flat or short, or "action" enter_long or exit_long: ` +
 			`buy and sell do not say what to hold`)
 	default:
 		return fmt.Errorf("position %.40q: want long, flat or short", text)

@@ -9,6 +9,7 @@ import (
 
 	"hedgehog/exchange/decimal"
 	"hedgehog/node/api"
+	"hedgehog/strategy"
 )
 
 const noon = `"time":"2026-03-01T12:00:00Z"`
@@ -78,6 +79,17 @@ func TestReadSignal(t *testing.T) {
 			s, err := api.ReadSignal([]byte(tt.message))
 			checkRead(t, s, err, tt.want)
 		})
+	}
+}
+
+// Senders rarely show the response, so most users see only the alert, which has a short line.
+func TestAlertHasTheWholeRefusalOfABareBuy(t *testing.T) {
+	_, err := api.ReadSignal([]byte(`{"ticker":"BTC","action":"buy",` + noon + `}`))
+	if err == nil {
+		t.Fatal("the signal is accepted")
+	}
+	if line := strategy.ShortLine(err.Error()); line != err.Error() {
+		t.Errorf("the alert says only: %s", line)
 	}
 }
 
