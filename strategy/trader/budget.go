@@ -117,7 +117,9 @@ func (pl *planner) isExhausted() bool {
 	}
 	price := pl.tick.Decimal()
 	pricing := pl.accountPricing(pl.terms(false), price)
-	return !pl.isLargeEnough(pricing.Quantity(pl.ledger.presentBudget(), &pl.market.Symbol), price, decimal.Zero)
+	quantity := pricing.Quantity(pl.ledger.presentBudget(), &pl.market.Symbol)
+	whole := pricing.Quantity(pl.settings.FullBudget(), &pl.market.Symbol)
+	return !pl.mayShrinkTo(quantity, whole, price, decimal.Zero)
 }
 
 // checkLosses returns ErrUsedUp or errAwaitsSale if losses have made a position's first purchase too small. r is its order.
@@ -126,12 +128,17 @@ func (pl *planner) checkLosses(p *position, t *strategy.TargetOrder, r exchange.
 		return nil
 	}
 	pricing := pl.accountPricing(p.Terms, r.Price)
+	whole := pl.quantityWithoutLosses(t, &pricing)
+	isSmallByChoice := pl.scripted && !pl.mayShrinkTo(whole, whole, pricing.Price(), t.Stop)
+	if isSmallByChoice && !pl.isExhausted() { // a script can ask for a fixed amount, which no higher budget would enlarge
+		return nil
+	}
 	isLargeEnough := func() bool {
 		quantity := r.Quantity
 		if r.QuoteAmount.IsPositive() {
 			quantity = pricing.Quantity(r.QuoteAmount, &pl.market.Symbol)
 		}
-		return pl.isLargeEnough(quantity, pricing.Price(), t.Stop)
+		return pl.mayShrinkTo(quantity, whole, pricing.Price(), t.Stop)
 	}
 	if !isLargeEnough() || p.Deal == nil && !pl.safetyOrdersAreLargeEnough(p.Terms) {
 		if pl.hasCrampedShare() { // the strategy asks again with its next share
@@ -152,6 +159,15 @@ func (pl *planner) checkLosses(p *position, t *strategy.TargetOrder, r exchange.
 	}
 }
 
+// quantityWithoutLosses returns what a purchase would buy as the same share of the full budget.
+func (pl *planner) quantityWithoutLosses(t *strategy.TargetOrder, pricing *exchange.Pricing) decimal.Decimal {
+	full, left := pl.settings.FullBudget(), pl.ledger.count().limit
+	if t.Spend.IsPositive() {
+		return pricing.Quantity(t.Spend.Mul(full).Div(left), &pl.market.Symbol)
+	}
+	return t.Quantity.Mul(full).Div(left)
+}
+
 // safetyOrdersAreLargeEnough reports whether the exchange would accept those of the next deal, if there is one.
 func (pl *planner) safetyOrdersAreLargeEnough(terms strategy.Terms) bool {
 	if pl.nextDeal == nil {
@@ -166,6 +182,15 @@ func (pl *planner) safetyOrdersAreLargeEnough(terms strategy.Terms) bool {
 		}
 	}
 	return true
+}
+
+// mayShrinkTo is isLargeEnough for a purchase that losses or a lack of money have reduced from a whole quantity. A stop at which not even
+// that could be sold counts as none, since the strategy has been allowed to buy with it.
+func (e *env) mayShrinkTo(quantity, whole, price, ownStop decimal.Decimal) bool {
+	if e.perpetual || e.isLargeEnough(whole, price, ownStop) {
+		return e.isLargeEnough(quantity, price, ownStop)
+	}
+	return e.market.Symbol.MeetsMinimums(quantity, price) && e.isSellableAt(quantity, price.Mul(sellableAfter))
 }
 
 // isLargeEnough reports whether the exchange accepts a first purchase, and its sale at the stop. ownStop is the order's, or 0.
@@ -186,7 +211,12 @@ func (e *env) isLargeEnough(quantity, price, ownStop decimal.Decimal) bool {
 	if stop.IsPositive() {
 		lowest = symbol.FloorPrice(stop).Mul(one.Sub(strategy.BudgetSlack)) // the trade that triggers it can be lower
 	}
-	return symbol.Sellable(quantity.Mul(one.Sub(e.market.Fee)), lowest)
+	return e.isSellableAt(quantity, lowest)
+}
+
+// isSellableAt reports whether the exchange accepts a sale of what the fee leaves of a spot purchase.
+func (e *env) isSellableAt(bought, price decimal.Decimal) bool {
+	return e.market.Symbol.Sellable(bought.Sub(bought.Mul(e.market.Fee)), price)
 }
 
 // isNewShare reports whether Configure gets only another share of a basket. That can happen after each position

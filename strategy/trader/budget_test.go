@@ -34,3 +34,73 @@ func TestBudgetIsUsedUpUntilAPurchaseFits(t *testing.T) {
 		}
 	}
 }
+
+// The exchange's minimum is 5, so these coins could not be sold after a fall of a fifth. The script has bought them before its loss too.
+func TestSmallLossDoesNotEndAScriptsFixedPurchases(t *testing.T) {
+	for _, tt := range []struct {
+		name, loss string
+		target     strategy.TargetOrder
+		usedUp     bool
+	}{
+		{"amount", "0.06", strategy.TargetOrder{Side: exchange.Buy, Spend: amount("6")}, false},
+		{"quantity", "0.06", strategy.TargetOrder{Side: exchange.Buy, Quantity: amount("6")}, false},
+		{"share of what is left", "900", strategy.TargetOrder{Side: exchange.Buy, Spend: amount("6")}, true},
+		{"nothing is left", "1000", strategy.TargetOrder{Side: exchange.Buy, Spend: amount("6")}, true},
+	} {
+		t.Run(tt.name, func(t *testing.T) {
+			buys := script(func(*strategy.Input) []strategy.TargetOrder { return []strategy.TargetOrder{tt.target} })
+			definition := &strategy.Definition{
+				Digest: "script", New: func(strategy.Market, strategy.Params) (strategy.Strategy, error) { return buys, nil },
+			}
+			hasLost := func(c *trader.LiveConfig) { c.Settings.ReinvestFrom = new(amount(tt.loss)) }
+			d := driveSymbol(t, "XRPUSDT", definition, strategy.BookState{}, hasLost)
+			d.trade(1, "1")
+			if ordered := len(d.Positions()) > 0; d.UsedUp() != tt.usedUp || ordered == tt.usedUp {
+				t.Errorf("used up: %t, ordered: %t, blockers: %s", d.UsedUp(), ordered, d.Blockers())
+			}
+		})
+	}
+}
+
+// Strategies from freqtrade often have a stop-loss of 99 %, at which 300 USDT of coins are below the exchange's minimum of 5.
+func TestFarStopDidNotLetAPurchaseShrink(t *testing.T) {
+	for _, tt := range []struct {
+		name, stop, loss, balance string
+		spends                    string // 0: nothing is bought
+	}{
+		{"small loss", "0.99", "0.5", "", "299.5"},
+		{"large loss", "0.99", "294", "", "0"},
+		{"loss that costs the stop", "0.9", "270", "", "0"},
+		{"small shortage", "0.99", "0", "280", "280"},
+		{"shortage that costs the stop", "0.9", "0", "40", "0"},
+	} {
+		t.Run(tt.name, func(t *testing.T) {
+			left := amount("300").Sub(amount(tt.loss))
+			buys := script(func(*strategy.Input) []strategy.TargetOrder {
+				return []strategy.TargetOrder{{Side: exchange.Buy, Spend: left}}
+			})
+			create := func(strategy.Market, strategy.Params) (strategy.Strategy, error) { return buys, nil }
+			definition := &strategy.Definition{AtMarket: true, New: create}
+			d := driveSymbol(t, "XRPUSDT", definition, strategy.BookState{}, func(c *trader.LiveConfig) {
+				c.Settings.Budget, c.Settings.StopLoss = amount("300"), amount(tt.stop)
+				c.Settings.ReinvestFrom = new(amount(tt.loss))
+			})
+			d.trade(1, "1")
+			d.drain()
+			order := "0-0-b0-1"
+			if tt.balance != "" {
+				d.SendFailed(d.now, d.id(order), exchange.ErrInsufficientBalance)
+				d.drain()
+				d.SetRooms(d.now, d.now, accountWith(tt.balance))
+				d.drain()
+				order = "1-0-b0-1"
+			}
+			if got := d.orders[order].QuoteAmount; !got.Equal(amount(tt.spends)) {
+				t.Errorf("it spends %s, want %s; blockers: %s", got, tt.spends, d.Blockers())
+			}
+			if want := tt.spends == "0" && tt.balance == ""; d.UsedUp() != want {
+				t.Errorf("used up is %t", !want)
+			}
+		})
+	}
+}
