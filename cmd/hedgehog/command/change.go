@@ -14,7 +14,9 @@ import (
 func FormatBookChange(before, after strategy.Settings, budget api.Budget, params Params) string {
 	before.Status, before.Reason, before.OwnExits, before.ScriptExits = after.Status, after.Reason, after.OwnExits, after.ScriptExits
 	before.ReinvestFrom, before.DealTarget = after.ReinvestFrom, after.DealTarget
-	before.Adopted = after.Adopted
+	before.Adopted, before.KeepsDeal = after.Adopted, after.KeepsDeal
+	beginsPausing := after.PauseGiven && !before.PauseGiven && after.Pause > 0
+	before.PauseGiven = after.PauseGiven
 	from, _ := auditlog.Flatten(before) // cannot fail for settings that were read from JSON
 	to, _ := auditlog.Flatten(after)
 	fields := auditlog.Object{}.Change(from, to).Fields
@@ -28,6 +30,9 @@ func FormatBookChange(before, after strategy.Settings, budget api.Budget, params
 			text += " (" + budget.String() + ")"
 		}
 		texts = append(texts, text)
+	}
+	if beginsPausing {
+		texts = append(texts, "pause after each deal")
 	}
 	return strings.Join(texts, ", ")
 }
