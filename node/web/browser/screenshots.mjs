@@ -13,6 +13,7 @@ page.setDefaultTimeout(180_000);
 
 /** Takes a picture when the view has its data. */
 async function picture(name) {
+  await page.mouse.move(0, 0); // or a row under the pointer is highlighted
   await page.locator(".chart canvas").first().waitFor();
   await page.waitForFunction(() => !document.querySelector(".skeleton, .dimmed"));
   await page.waitForTimeout(1000); // for the charts, which do not tell when they are drawn
@@ -27,7 +28,7 @@ await page.getByText("Profit after fees").waitFor();
 await picture("workbench");
 
 await page.goto(`${url}#/reports`);
-await page.getByRole("row", { name: /ETH/ }).locator(".report-book").first().click();
+await page.getByRole("row", { name: /ETH/ }).locator(".report-book", { hasText: "grid" }).click();
 await page.getByText("Positions only live").waitFor();
 await picture("results");
 
