@@ -79,7 +79,11 @@ func (s *Settings) PresentBudget(profit decimal.Decimal) decimal.Decimal {
 	if !s.FollowsProfit() {
 		return s.Budget
 	}
-	left := s.BudgetLeft(profit)
+	return s.Dividable(s.BudgetLeft(profit))
+}
+
+// Dividable returns the PresentBudget for a BudgetLeft.
+func (s *Settings) Dividable(left decimal.Decimal) decimal.Decimal {
 	if s.Reinvest {
 		return left
 	}

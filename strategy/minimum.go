@@ -21,7 +21,7 @@ func (m Market) CheckBudget(parts decimal.Decimal) error {
 	}
 	f := &m.Symbol.Filters
 	if m.Symbol.Perpetual() { // exits have no minimum value
-		quantity := decimal.Max(f.MinQuantity, f.MarketMinQuantity, f.MinNotional.Div(m.Price)).Add(f.StepSize)
+		quantity := decimal.Highest(f.MinQuantity, f.MarketMinQuantity, f.MinNotional.Div(m.Price)).Add(f.StepSize)
 		pricing := exchange.Pricing{Market: m.Price, Leverage: max(m.Leverage, 1), Fee: m.Fee}
 		if budget := pricing.Cost(quantity).Mul(parts); m.Budget.LessThan(budget) {
 			return fmt.Errorf("budget %s: an entry with leverage %d is too small for the exchange: want a budget of at least %s",
@@ -29,7 +29,7 @@ func (m Market) CheckBudget(parts decimal.Decimal) error {
 		}
 		return nil
 	}
-	quantity := decimal.Max(f.MinQuantity, f.MarketMinQuantity, f.MinNotional.Div(m.Price.Mul(fallen)))
+	quantity := decimal.Highest(f.MinQuantity, f.MarketMinQuantity, f.MinNotional.Div(m.Price.Mul(fallen)))
 	// Both orders are rounded down to the step.
 	quantity = quantity.Div(one.Sub(m.Fee)).Add(f.StepSize.Mul(decimal.New(2, 0)))
 	budget := quantity.Mul(m.Price).Mul(parts)

@@ -45,7 +45,7 @@ func plainCandles(trades []*exchange.TradeEvent, minutes int64) []exchange.Candl
 		for ; i < len(trades) && int64(trades[i].TradeTime) < start+length*1_000_000; i++ {
 			prices, quantities = append(prices, trades[i].Price.Decimal()), append(quantities, trades[i].Quantity.Decimal())
 		}
-		c.High, c.Low = decimal.Max(prices[0], prices...), decimal.Min(prices[0], prices...)
+		c.High, c.Low = decimal.Highest(prices...), decimal.Lowest(prices...)
 		c.Close, c.Volume, c.Trades = prices[len(prices)-1], decimal.Sum(decimal.Zero, quantities...), int64(len(prices))
 		candles = append(candles, c)
 	}

@@ -13,6 +13,8 @@ import (
 
 // cycles has the statistics of the finished positions.
 type cycles struct {
+	brief bool // Config.Brief
+
 	finished, won int
 	earned, lost  decimal.Decimal // by the cycles with a profit and by the others
 	exits         []Exit          // sorted by reason
@@ -49,8 +51,10 @@ func (c *cycles) count(changed []*strategy.Position) {
 			c.lost = c.lost.Sub(profit)
 		}
 		c.addExit(Exit{Reason: cmp.Or(p.Exit, ByStrategy), Cycles: 1, Profit: profit})
-		c.addMonth(Month{Month: c.monthOf(p.End), Cycles: 1, Profit: profit})
-		c.names.Count(p.EntryName, p.ExitName, profit)
+		if !c.brief {
+			c.addMonth(Month{Month: c.monthOf(p.End), Cycles: 1, Profit: profit})
+			c.names.Count(p.EntryName, p.ExitName, profit)
+		}
 		c.list(p)
 	}
 }

@@ -1,22 +1,44 @@
 package decimal
 
+import "math/bits"
+
 // Add returns d + e, with the lower of their exponents.
 func (d Decimal) Add(e Decimal) Decimal {
-	if sum := d.n.add(e.n); aligned(d, e) && sum.small() {
-		return Decimal{n: sum, exp: min(d.exp, e.exp)}
+	if e.n == (int128{}) && e.exp >= d.exp { // many amounts are 0, and this test is inlined
+		return d
 	}
-	return d.add(e)
+	return d.plus(e)
 }
 
 // Sub returns d - e, with the lower of their exponents.
 func (d Decimal) Sub(e Decimal) Decimal {
+	if e.n == (int128{}) && e.exp >= d.exp {
+		return d
+	}
+	return d.minus(e)
+}
+
+func (d Decimal) plus(e Decimal) Decimal {
+	if sum := d.n.add(e.n); aligned(d, e) && sum.small() {
+		return Decimal{n: sum, exp: min(d.exp, e.exp)}
+	}
+	if exp := min(d.exp, e.exp); short(d, e) {
+		return Decimal{n: d.shortAt(exp).add(e.shortAt(exp)), exp: exp}
+	}
+	return d.add(e)
+}
+
+func (d Decimal) minus(e Decimal) Decimal {
 	if difference := d.n.sub(e.n); aligned(d, e) && difference.small() {
 		return Decimal{n: difference, exp: min(d.exp, e.exp)}
+	}
+	if exp := min(d.exp, e.exp); short(d, e) {
+		return Decimal{n: d.shortAt(exp).sub(e.shortAt(exp)), exp: exp}
 	}
 	return d.sub(e)
 }
 
-// add is the general case of Add. Like sub and cmp it is separate, so that the usual case stays in registers.
+// add is the general case of plus. Like sub, mul and others it is separate, so that the usual case stays in registers.
 func (d Decimal) add(e Decimal) Decimal {
 	a, b, ok := align(d, e)
 	if sum := a.add(b); ok && sum.fits() {
@@ -37,6 +59,15 @@ func (d Decimal) sub(e Decimal) Decimal {
 func aligned(d, e Decimal) bool {
 	return d.big == nil && e.big == nil && (d.exp == e.exp || d.IsZero() && d.exp > e.exp || e.IsZero() && e.exp > d.exp)
 }
+
+// short reports whether d and e are not negative, have coefficients of 64 bits, and have at most 124 bits at the lower exponent.
+// Most amounts are like that, and need no further check.
+func short(d, e Decimal) bool {
+	return d.n.high|e.n.high == 0 && d.big == nil && e.big == nil && uint64(int64(d.exp)-int64(e.exp)+maxPower-1) < 2*maxPower-1
+}
+
+// shortAt returns the coefficient of one of two short numbers, for the lower of their exponents.
+func (d Decimal) shortAt(exp int32) int128 { return product(d.n.low, powers[d.exp-exp]) }
 
 // align returns the coefficients of d and e for the lower of their exponents. ok is false if one does not fit.
 func align(d, e Decimal) (a, b int128, ok bool) {
@@ -83,9 +114,17 @@ func (d Decimal) Abs() Decimal {
 
 // Mul returns d × e, with the sum of their exponents. It panics if that overflows.
 func (d Decimal) Mul(e Decimal) Decimal {
+	n := product(d.n.low, e.n.low)
+	if exp, ok := exponent(int64(d.exp) + int64(e.exp)); ok && d.n.high|e.n.high|n.high>>(maxBits-64) == 0 && d.big == nil && e.big == nil {
+		return Decimal{n: n, exp: exp}
+	}
+	return d.mul(e)
+}
+
+func (d Decimal) mul(e Decimal) Decimal {
 	if exp, ok := exponent(int64(d.exp) + int64(e.exp)); ok && d.big == nil && e.big == nil {
-		if product, ok := d.n.mul(e.n); ok {
-			return Decimal{n: product, exp: exp}
+		if n, ok := d.n.mul(e.n); ok {
+			return Decimal{n: n, exp: exp}
 		}
 	}
 	return fromLibrary(d.library().Mul(e.library()))
@@ -200,6 +239,14 @@ func (d Decimal) RoundFloor(places int32) Decimal {
 	if d.exp == -places {
 		return d
 	}
+	if dropped := uint64(-int64(places) - int64(d.exp)); dropped < maxPower && d.n.high < powers[dropped] && d.big == nil { // not negative
+		whole, _ := bits.Div64(d.n.high, d.n.low, powers[dropped])
+		return Decimal{n: int128{low: whole}, exp: -places}
+	}
+	return d.roundFloor(places)
+}
+
+func (d Decimal) roundFloor(places int32) Decimal {
 	if whole, rest, _, ok := d.cut(places); ok {
 		return d.rounded(whole, places, rest > 0 && d.IsNegative())
 	}

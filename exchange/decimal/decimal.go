@@ -10,6 +10,7 @@ import (
 	"math"
 	"math/big"
 	"math/bits"
+	"slices"
 
 	library "github.com/shopspring/decimal"
 )
@@ -155,6 +156,9 @@ func (d Decimal) Cmp(e Decimal) int {
 	if aligned(d, e) {
 		return d.n.sub(e.n).sign()
 	}
+	if exp := min(d.exp, e.exp); short(d, e) {
+		return d.shortAt(exp).sub(e.shortAt(exp)).sign()
+	}
 	return d.cmp(e)
 }
 
@@ -169,7 +173,7 @@ func (d Decimal) cmp(e Decimal) int {
 }
 
 // Equal reports whether d = e.
-func (d Decimal) Equal(e Decimal) bool { return d.Cmp(e) == 0 }
+func (d Decimal) Equal(e Decimal) bool { return d == e || d.Cmp(e) == 0 }
 
 // LessThan reports whether d < e.
 func (d Decimal) LessThan(e Decimal) bool { return d.Cmp(e) < 0 }
@@ -183,22 +187,24 @@ func (d Decimal) GreaterThan(e Decimal) bool { return d.Cmp(e) > 0 }
 // GreaterThanOrEqual reports whether d ≥ e.
 func (d Decimal) GreaterThanOrEqual(e Decimal) bool { return d.Cmp(e) >= 0 }
 
-// Min returns the first of the lowest numbers.
-func Min(first Decimal, rest ...Decimal) Decimal {
-	for _, d := range rest {
-		if d.LessThan(first) {
-			first = d
-		}
+// Min returns the lower of two numbers, or a if they are equal.
+func Min(a, b Decimal) Decimal {
+	if b.Cmp(a) < 0 {
+		return b
 	}
-	return first
+	return a
 }
 
-// Max returns the first of the highest numbers.
-func Max(first Decimal, rest ...Decimal) Decimal {
-	for _, d := range rest {
-		if d.GreaterThan(first) {
-			first = d
-		}
+// Max returns the higher of two numbers, or a if they are equal.
+func Max(a, b Decimal) Decimal {
+	if b.Cmp(a) > 0 {
+		return b
 	}
-	return first
+	return a
 }
+
+// Lowest is Min for one or more numbers.
+func Lowest(all ...Decimal) Decimal { return slices.MinFunc(all, Decimal.Cmp) }
+
+// Highest is Max for one or more numbers.
+func Highest(all ...Decimal) Decimal { return slices.MaxFunc(all, Decimal.Cmp) }

@@ -103,12 +103,13 @@ func (a int128) shiftLeft(n uint) int128 {
 	return int128{a.high<<n | a.low>>(64-n), a.low << n}
 }
 
+func product(a, b uint64) int128 {
+	high, low := bits.Mul64(a, b)
+	return int128{high, low}
+}
+
 // mul returns a × b. ok is false if that cannot be a coefficient.
-func (a int128) mul(b int128) (product int128, ok bool) {
-	if a.high|b.high == 0 {
-		product.high, product.low = bits.Mul64(a.low, b.low)
-		return product, product.high>>(maxBits-64) == 0
-	}
+func (a int128) mul(b int128) (_ int128, ok bool) {
 	negative := a.negative() != b.negative()
 	if a, b = a.abs(), b.abs(); b.high != 0 {
 		a, b = b, a
@@ -122,8 +123,7 @@ func (a int128) mul(b int128) (product int128, ok bool) {
 // scale returns a × 10^places for places of 0 or more. ok is false if that cannot be a coefficient.
 func (a int128) scale(places int64) (scaled int128, ok bool) {
 	if a.high == 0 && uint64(places) < maxPower { // the usual case, whose product has at most 124 bits
-		scaled.high, scaled.low = bits.Mul64(a.low, powers[places])
-		return scaled, true
+		return product(a.low, powers[places]), true
 	}
 	for ok = true; ok && places > 0 && a != (int128{}); places -= maxPower {
 		a, ok = a.mul(int128{low: powers[min(places, maxPower)]})

@@ -76,7 +76,7 @@ func (c Cost) Covers(later Cost) bool {
 func (c Cost) half() decimal.Decimal {
 	f := c.symbol.Filters
 	aboveMinimumValue := c.symbol.FloorQuantity(f.MinNotional.Mul(toleratedRise).Div(c.price)).Add(f.StepSize)
-	return decimal.Max(aboveMinimumValue, f.MinQuantity, f.MarketMinQuantity)
+	return decimal.Highest(aboveMinimumValue, f.MinQuantity, f.MarketMinQuantity)
 }
 
 func (c Cost) quantity() decimal.Decimal { return c.half().Add(c.half()) }

@@ -15,44 +15,62 @@ var ErrUsedUp = errors.New("losses have left too little of the budget for an ord
 // errAwaitsSale is why a purchase waits while other positions have more than their part of a reduced budget. That is no fault.
 var errAwaitsSale = errors.New("other positions use what losses have left of the budget")
 
-// budgetInput is what a budgetCount depends on. The profit of an open position changes only with the cash or the remainder.
+// budgetInput is what a budgetCount depends on, apart from the settings. The profit of an open position changes only with the cash or
+// the remainder.
 type budgetInput struct {
-	cash, remainder, budget decimal.Decimal
-	from                    *decimal.Decimal
-	reduced                 strategy.ReducedShare
-	ends                    int
-	reinvest, valid         bool
+	cash, remainder decimal.Decimal
+	ends            int
 }
 
 // budgetCount is the effect of a book's profit on its budget. Each purchase of a grid needs it, so it is computed once for all.
 type budgetCount struct {
-	input   budgetInput
-	profit  decimal.Decimal // strategy.BookState.CountedProfit
-	present decimal.Decimal // what the strategy divides
-	left    decimal.Decimal // the same without rounding, and with all gains
-	limit   decimal.Decimal // the lower of the two, so that a loss that present ignores is not spent again
+	valid    bool
+	input    budgetInput
+	profit   decimal.Decimal // strategy.BookState.CountedProfit
+	present  decimal.Decimal // what the strategy divides
+	left     decimal.Decimal // the same without rounding, and with all gains
+	limit    decimal.Decimal // the lower of the two, so that a loss that present ignores is not spent again
+	included decimal.Decimal // the part of the book's cash that present includes
+	cash     decimal.Decimal // the rest of it
+	hasLost  bool            // losses have reduced the budget; they can be those of other books in a basket
 }
 
 // count returns the present budgetCount. It is valid until the next call.
 func (l *ledger) count() *budgetCount {
-	s, c := &l.settings, &l.counted
-	input := budgetInput{l.state.Totals.Cash, l.state.RemainderCost, s.Budget, s.ReinvestFrom, s.Reduced, l.ends, s.Reinvest, true}
-	if input == c.input {
+	c, state := &l.counted, &l.state
+	if c.valid && c.input.ends == l.ends && c.input.cash == state.Totals.Cash && c.input.remainder == state.RemainderCost {
 		return c
 	}
-	*c = budgetCount{input, l.state.CountedProfit(l.positions.views, s.Reinvest), s.Budget, s.Budget, s.Budget}
+	if profit := state.CountedProfit(l.positions.views, l.settings.Reinvest); !c.valid || !profit.Equal(c.profit) {
+		l.countProfit(profit)
+	}
+	c.valid, c.input, c.cash = true, budgetInput{state.Totals.Cash, state.RemainderCost, l.ends}, state.Totals.Cash.Sub(c.included)
+	return c
+}
+
+// countProfit sets the parts of the budgetCount that a purchase does not change.
+func (l *ledger) countProfit(profit decimal.Decimal) {
+	s, c := &l.settings, &l.counted
+	c.profit, c.present, c.left = profit, s.Budget, s.Budget
 	switch {
 	case !s.Reduced.IsZero():
 		c.left = s.Reduced.Left
 	case l.enforceBudget && s.FollowsProfit():
-		c.present, c.left = s.PresentBudget(c.profit), s.BudgetLeft(c.profit)
+		c.left = s.BudgetLeft(profit)
+		c.present = s.Dividable(c.left)
 	}
 	c.limit = decimal.Min(c.present, c.left)
 	if l.perpetual || s.HasDeals() { // no resting order depends on it
 		c.present = c.limit
 	}
-	return c
+	c.included, c.hasLost = profit, c.limit.LessThan(s.FullBudget())
+	if !s.Reinvest && s.Reduced.IsZero() {
+		c.included = c.present.Sub(s.Budget)
+	}
 }
+
+// setSettings replaces the book's settings.
+func (l *ledger) setSettings(s *strategy.Settings) { l.settings, l.counted.valid = *s, false }
 
 // budget returns the maximum amount that all positions together may cost now.
 func (l *ledger) budget() decimal.Decimal {
@@ -65,8 +83,7 @@ func (l *ledger) budget() decimal.Decimal {
 // presentBudget returns the budget of the settings, with what the book has lost or reinvested.
 func (l *ledger) presentBudget() decimal.Decimal { return l.count().present }
 
-// hasLost reports whether losses have reduced the budget. They can be those of other books in a basket.
-func (l *ledger) hasLost() bool { return l.count().limit.LessThan(l.settings.FullBudget()) }
+func (l *ledger) hasLost() bool { return l.count().hasLost }
 
 // hasCrampedShare reports whether the positions of other members leave a basket's book less than an equal share of what is left.
 func (e *env) hasCrampedShare() bool {
@@ -91,17 +108,15 @@ func (l *ledger) exceedsByDust(total, budget decimal.Decimal) bool {
 	}
 }
 
-// followBudget gives the strategy the present budget before a decision. It returns the part of the book's cash that this includes.
+// followBudget gives the strategy the present budget before a decision. It returns the rest of the book's cash, or a script's
+// equity would have the profit twice.
 func (b *Book) followBudget() decimal.Decimal {
 	c := b.ledger.count()
 	if !c.present.Equal(b.market.Budget) {
 		b.market.Budget = c.present
 		strategy.SetBudget(b.strategy, c.present)
 	}
-	if b.settings.Reinvest || !b.settings.Reduced.IsZero() {
-		return c.profit
-	}
-	return c.present.Sub(b.settings.Budget)
+	return c.cash
 }
 
 // UsedUp reports whether losses have left too little for the strategy's purchases, also while it asks for none.
@@ -128,27 +143,32 @@ func (pl *planner) checkLosses(p *position, t *strategy.TargetOrder, r exchange.
 		return nil
 	}
 	pricing := pl.accountPricing(p.Terms, r.Price)
-	whole := pl.quantityWithoutLosses(t, &pricing)
-	isSmallByChoice := pl.scripted && !pl.mayShrinkTo(whole, whole, pricing.Price(), t.Stop)
-	if isSmallByChoice && !pl.isExhausted() { // a script can ask for a fixed amount, which no higher budget would enlarge
-		return nil
-	}
+	price := pricing.Price()
 	isLargeEnough := func() bool {
 		quantity := r.Quantity
 		if r.QuoteAmount.IsPositive() {
 			quantity = pricing.Quantity(r.QuoteAmount, &pl.market.Symbol)
 		}
-		return pl.mayShrinkTo(quantity, whole, pricing.Price(), t.Stop)
+		// The first test saves arithmetic.
+		return pl.isLargeEnough(quantity, price, t.Stop) || pl.mayShrinkTo(quantity, pl.quantityWithoutLosses(t, &pricing), price, t.Stop)
 	}
-	if !isLargeEnough() || p.Deal == nil && !pl.safetyOrdersAreLargeEnough(p.Terms) {
+	isTooSmall := !isLargeEnough()
+	if isTooSmall && pl.scripted && !pl.isExhausted() {
+		if whole := pl.quantityWithoutLosses(t, &pricing); !pl.mayShrinkTo(whole, whole, price, t.Stop) {
+			return nil // a script can ask for a fixed amount, which no higher budget would enlarge
+		}
+	}
+	if isTooSmall || p.Deal == nil && !pl.safetyOrdersAreLargeEnough(p.Terms) {
 		if pl.hasCrampedShare() { // the strategy asks again with its next share
 			return errAwaitsSale
 		}
 		return ErrUsedUp
 	}
+	quantity, amount := r.Quantity, r.QuoteAmount
 	tooLarge, _ := errors.AsType[*budgetError](pl.executor.fitBudget(&r, p.Terms, decimal.Zero))
+	isWhole := r.Quantity == quantity && r.QuoteAmount == amount
 	switch {
-	case tooLarge == nil && isLargeEnough(), tooLarge != nil && !tooLarge.fitsFullBudget:
+	case tooLarge == nil && (isWhole || isLargeEnough()), tooLarge != nil && !tooLarge.fitsFullBudget:
 		return nil
 	case pl.ledger.positions.usedBudget(pl.settings.Reinvest).IsZero(): // a remainder has the rest
 		return ErrUsedUp
@@ -232,7 +252,8 @@ func (b *Book) isNewShare(s strategy.Settings, m *strategy.Market) bool {
 
 // takeShare is Configure for another share of a basket.
 func (b *Book) takeShare(now exchange.Micros, s strategy.Settings) {
-	b.now, b.settings = now, s
+	b.now = now
+	b.ledger.setSettings(&s)
 	b.executor.backoff.resetAll() // a purchase that was too large for the basket is tried again at once
 	b.planner.revokeBuys()
 	b.decide(strategy.Timer)

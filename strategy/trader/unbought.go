@@ -37,7 +37,7 @@ func FindUnbought(orders []exchange.Order, state *strategy.BookState, renews boo
 		if o.Side == exchange.Buy {
 			p.net = p.net.Add(o.ExecutedQuantity)
 		} else {
-			p.net, p.price = p.net.Sub(o.ExecutedQuantity), decimal.Max(p.price, o.Price, o.StopPrice)
+			p.net, p.price = p.net.Sub(o.ExecutedQuantity), decimal.Highest(p.price, o.Price, o.StopPrice)
 		}
 		if o.Side == exchange.Sell && o.ExecutedQuantity.IsPositive() {
 			p.price = o.QuoteQuantity.Div(o.ExecutedQuantity)

@@ -61,7 +61,7 @@ type curve struct {
 }
 
 func (c curve) bounds() (low, high decimal.Decimal) {
-	return decimal.Min(c.values[0], c.values[1:]...), decimal.Max(c.values[0], c.values[1:]...)
+	return decimal.Lowest(c.values...), decimal.Highest(c.values...)
 }
 
 // columns returns a value for each column: that of the latest point that started before the end of the

@@ -13,6 +13,8 @@ const (
 	minTickPrices = 200
 	// fineTicks is the price in ticks from which a tick is far smaller than a fee, so that it need not be known.
 	fineTicks = 10_000
+	// safeTicks is a price in ticks that is fine also after a fall by 90 %, so that the later prices need not be read.
+	safeTicks = 10 * fineTicks
 )
 
 // guessTick returns the finest decimal place of the period's prices. Otherwise a strategy could trade between two prices of the
@@ -20,6 +22,8 @@ const (
 func (s Source) guessTick(ctx context.Context, db *storage.DB) decimal.Decimal {
 	var first, lowest exchange.Units
 	places, count := int32(0), 0
+	reaches := func(ticks int64) bool { return !lowest.Decimal().Shift(places).LessThan(decimal.New(ticks, 0)) }
+	fine := func() decimal.Decimal { return decimal.New(1, -max(places, exchange.PricePlaces(first.Decimal()))) }
 	for trades, err := range s.Trades(ctx, db, func(float64) {}) {
 		if err != nil { // the run reports it
 			break
@@ -29,10 +33,13 @@ func (s Source) guessTick(ctx context.Context, db *storage.DB) decimal.Decimal {
 				first, lowest = trades[i].Price, trades[i].Price
 			}
 			places, lowest = max(places, trades[i].Price.Places()), lowest.Min(trades[i].Price)
+			if count == minTickPrices && reaches(safeTicks) {
+				return fine()
+			}
 		}
 	}
-	if count < minTickPrices || !lowest.Decimal().Shift(places).LessThan(decimal.New(fineTicks, 0)) {
-		return decimal.New(1, -max(places, exchange.PricePlaces(first.Decimal())))
+	if count < minTickPrices || reaches(fineTicks) {
+		return fine()
 	}
 	return decimal.New(1, -places)
 }
