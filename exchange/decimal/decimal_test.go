@@ -69,6 +69,8 @@ func compare(t *testing.T, a, b number, places int32) {
 	same("Shift", a.own.Shift(places), a.want.Shift(places))
 	same("Min", decimal.Min(a.own, b.own), library.Min(a.want, b.want))
 	same("Max", decimal.Max(a.own, b.own), library.Max(a.want, b.want))
+	same("Lowest", decimal.Lowest(b.own, a.own, b.own), library.Min(b.want, a.want, b.want))
+	same("Highest", decimal.Highest(b.own, a.own, b.own), library.Max(b.want, a.want, b.want))
 	same("Avg", decimal.Avg(a.own, b.own, b.own), library.Avg(a.want, b.want, b.want))
 	same("Round", a.own.Round(places), a.want.Round(places))
 	same("RoundFloor", a.own.RoundFloor(places), a.want.RoundFloor(places))

@@ -156,10 +156,9 @@ func Share(c *cli.Context, flag string) (decimal.Decimal, error) {
 	return value, nil
 }
 
-// Slippage returns the value of --slippage, or 0. It refuses a fraction that was probably meant as a percentage.
+// Slippage returns the value of --slippage, or 0.
 func Slippage(c *cli.Context) (decimal.Decimal, error) {
-	text := c.String("slippage")
-	if text == "" {
+	if c.String("slippage") == "" {
 		return decimal.Zero, nil
 	}
 	slippage, err := Share(c, "slippage")
@@ -169,8 +168,11 @@ func Slippage(c *cli.Context) (decimal.Decimal, error) {
 	if err := sim.CheckSlippage(slippage); err != nil {
 		return slippage, UsageErrorf(c, "--%v", err)
 	}
-	return slippage, checkPercentSign(c, "slippage", text)
+	return slippage, nil
 }
+
+// CheckSlippage is the action of a flag with a slippage. Like CheckFee, it leaves stored configurations alone.
+func CheckSlippage(c *cli.Context, text string) error { return checkPercentSign(c, "slippage", text) }
 
 // CheckFee is the action of a flag with a commission.
 func CheckFee(c *cli.Context, text string) error { return checkPercentSign(c, "commission", text) }

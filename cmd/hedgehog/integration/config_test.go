@@ -64,6 +64,16 @@ func TestMistypedAlertKindCausesAWarning(t *testing.T) {
 	}
 }
 
+func TestConfigurationKeepsAHighFeeOrSlippageWithoutAPercentSign(t *testing.T) {
+	inDirectory(t, "data-dir: "+t.TempDir()+"\nhttp: 127.0.0.1:0\nslippage: 0.01\ncommission: 0.01\n")
+	n := programtest.Start(t, "node", "--config", "hedgehog.yaml")
+	n.Await("node started")
+	n.Stop()
+
+	r := programtest.Run(t.Context(), "node", "--config", "hedgehog.yaml", "--slippage", "0.02")
+	programtest.CheckFailureContains(t, r, program.ExitUsage, "--slippage 0.02 is unclear")
+}
+
 const everySource = `# a comment
 name: alpha
 data-dir: /var/lib/hedgehog

@@ -130,6 +130,20 @@ func TestTheTickOfACoinThatFallsLate(t *testing.T) {
 	}
 }
 
+func TestTheFirstPricesDecideIfTheirTickIsVeryFine(t *testing.T) {
+	for first, want := range map[exchange.Units]string{1_000_010_000: "0.00000001", 999_990_000: "0.0001"} {
+		trades := walk(7, 400)
+		for i := range trades {
+			trades[i].Price = first
+		}
+		trades[len(trades)-1].Price = 1_010_000
+		b := mustStart(t, nil, since(0, chosen("dca", `{}`), mustWrite(t, trades, 0)))
+		if got := b.Parts[0].Symbol.Filters.TickSize.String(); got != want {
+			t.Errorf("from %s, the tick is %s, want %s", first, got, want)
+		}
+	}
+}
+
 func TestTheTickIsTheFinestOfThePeriod(t *testing.T) {
 	for name, c := range map[string]struct {
 		minutes int
