@@ -144,19 +144,19 @@ func (pl *planner) checkLosses(p *position, t *strategy.TargetOrder, r exchange.
 	}
 	pricing := pl.accountPricing(p.Terms, r.Price)
 	price := pricing.Price()
-	isLargeEnough := func() bool {
-		quantity := r.Quantity
+	bought := func() decimal.Decimal {
 		if r.QuoteAmount.IsPositive() {
-			quantity = pricing.Quantity(r.QuoteAmount, &pl.market.Symbol)
+			return pricing.Quantity(r.QuoteAmount, &pl.market.Symbol)
 		}
-		// The first test saves arithmetic.
+		return r.Quantity
+	}
+	isLargeEnough := func() bool {
+		quantity := bought() // the first test saves arithmetic
 		return pl.isLargeEnough(quantity, price, t.Stop) || pl.mayShrinkTo(quantity, pl.quantityWithoutLosses(t, &pricing), price, t.Stop)
 	}
 	isTooSmall := !isLargeEnough()
-	if isTooSmall && pl.scripted && !pl.isExhausted() {
-		if whole := pl.quantityWithoutLosses(t, &pricing); !pl.mayShrinkTo(whole, whole, price, t.Stop) {
-			return nil // a script can ask for a fixed amount, which no higher budget would enlarge
-		}
+	if isTooSmall && pl.isSmallByChoice(t, bought(), &pricing) {
+		return nil
 	}
 	if isTooSmall || p.Deal == nil && !pl.safetyOrdersAreLargeEnough(p.Terms) {
 		if pl.hasCrampedShare() { // the strategy asks again with its next share
@@ -177,6 +177,17 @@ func (pl *planner) checkLosses(p *position, t *strategy.TargetOrder, r exchange.
 	default:
 		return &budgetError{pl.market.Symbol.QuoteAsset, pl.ledger.usedBudget(), pl.ledger.budget(), pricing.CostOf(&r), true}
 	}
+}
+
+// isSmallByChoice reports whether a script may have asked for a fixed amount, which no higher budget would enlarge: it is a part of
+// the budget that the exchange accepts, or would be too small without losses too.
+func (pl *planner) isSmallByChoice(t *strategy.TargetOrder, quantity decimal.Decimal, pricing *exchange.Pricing) bool {
+	if !pl.scripted || pl.isExhausted() {
+		return false
+	}
+	price, whole := pricing.Price(), pl.quantityWithoutLosses(t, pricing)
+	isPart := pricing.Cost(quantity).LessThan(pl.ledger.budget().Mul(half))
+	return isPart && pl.market.Symbol.MeetsMinimums(quantity, price) || !pl.mayShrinkTo(whole, whole, price, t.Stop)
 }
 
 // quantityWithoutLosses returns what a purchase would buy as the same share of the full budget.

@@ -44,7 +44,9 @@ func TestSmallLossDoesNotEndAScriptsFixedPurchases(t *testing.T) {
 	}{
 		{"amount", "0.06", strategy.TargetOrder{Side: exchange.Buy, Spend: amount("6")}, false},
 		{"quantity", "0.06", strategy.TargetOrder{Side: exchange.Buy, Quantity: amount("6")}, false},
-		{"share of what is left", "900", strategy.TargetOrder{Side: exchange.Buy, Spend: amount("6")}, true},
+		{"amount after a large loss", "900", strategy.TargetOrder{Side: exchange.Buy, Spend: amount("6")}, false},
+		{"share below the minimum", "900", strategy.TargetOrder{Side: exchange.Buy, Spend: amount("3")}, true},
+		{"most of what is left", "992", strategy.TargetOrder{Side: exchange.Buy, Spend: amount("6")}, true},
 		{"nothing is left", "1000", strategy.TargetOrder{Side: exchange.Buy, Spend: amount("6")}, true},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
