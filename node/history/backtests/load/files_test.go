@@ -121,7 +121,7 @@ func TestAGridEarnedBetweenTwoTicks(t *testing.T) {
 func TestTheTickOfACoinThatFallsLate(t *testing.T) {
 	trades := walk(7, 20_000)
 	for i := range trades {
-		trades[i].Price = 120_010_000
+		trades[i].Price = 120_010_000 + 10_000*exchange.Units(i%2)
 	}
 	trades[len(trades)-1].Price = 1_010_000
 	b := mustStart(t, nil, since(0, chosen("dca", `{}`), mustWrite(t, trades, 0)))
@@ -134,7 +134,7 @@ func TestTheFirstPricesDecideIfTheirTickIsVeryFine(t *testing.T) {
 	for first, want := range map[exchange.Units]string{1_000_010_000: "0.00000001", 999_990_000: "0.0001"} {
 		trades := walk(7, 400)
 		for i := range trades {
-			trades[i].Price = first
+			trades[i].Price = first + 10_000*exchange.Units(i%2)
 		}
 		trades[len(trades)-1].Price = 1_010_000
 		b := mustStart(t, nil, since(0, chosen("dca", `{}`), mustWrite(t, trades, 0)))
@@ -146,17 +146,17 @@ func TestTheFirstPricesDecideIfTheirTickIsVeryFine(t *testing.T) {
 
 func TestTheTickIsTheFinestOfThePeriod(t *testing.T) {
 	for name, c := range map[string]struct {
-		minutes int
-		last    exchange.Units
-		want    string
+		stays int // trades at one price
+		last  exchange.Units
+		want  string
 	}{
-		"it becomes finer":   {400, 1_010_000, "0.0001"},
-		"it cannot matter":   {400, 1_000_001, "0.00000001"},
-		"too few to show it": {40, 1_000_000, "0.00000001"},
+		"it becomes finer":         {1, 1_010_000, "0.0001"},
+		"it cannot matter":         {1, 1_000_001, "0.00000001"},
+		"too few moves to show it": {200, 1_000_000, "0.00000001"},
 	} {
-		trades := walk(7, c.minutes)
+		trades := walk(7, 400)
 		for i := range trades {
-			trades[i].Price = 1_000_000
+			trades[i].Price = 1_000_000 * exchange.Units(1+i/c.stays%2)
 		}
 		trades[len(trades)-1].Price = c.last
 		b := mustStart(t, nil, since(0, chosen("dca", `{}`), mustWrite(t, trades, 0)))
