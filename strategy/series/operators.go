@@ -109,7 +109,7 @@ func (op Op) Apply(to, x, y, z []float64) {
 	case Unequal:
 		each(to, x, y, func(x, y float64) float64 { y = snap(y, x); return known(either(x < y, x > y), x == y) })
 	case And:
-		each(to, x, y, func(x, y float64) float64 { return known(x+y == 2, either(x == 0, y == 0)) })
+		each(to, x, y, both)
 	case Or:
 		each(to, x, y, func(x, y float64) float64 { return known(either(x == 1, y == 1), x+y == 0) })
 	case Not:
@@ -171,6 +171,16 @@ func bit(b bool) int {
 		return 1
 	}
 	return 0
+}
+
+// both is And for the values of two conditions. The bits of 1 and of an undefined value together are undefined.
+func both(x, y float64) float64 {
+	a, b := math.Float64bits(x), math.Float64bits(y)
+	union := a | b
+	if min(a, b) == 0 {
+		union = 0
+	}
+	return math.Float64frombits(union)
 }
 
 // either is || without a branch.

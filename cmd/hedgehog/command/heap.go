@@ -9,7 +9,7 @@ import (
 
 const (
 	// garbage is the number of bytes that pile up between two collections.
-	garbage = 25 << 20
+	garbage = 22 << 20
 	// leastHeap is the minimum heap size that the collector assumes, in bytes.
 	leastHeap = 4 << 20
 )

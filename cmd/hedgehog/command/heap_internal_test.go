@@ -9,9 +9,9 @@ func TestGarbageGrowsOnlyWithWhatHasPointers(t *testing.T) {
 		live, scanned uint64
 		percent       int
 	}{
-		{"before the first collection", 0, 0, 700},
-		{"a backtest", 8 * mib, 6 * mib, 350},
-		{"indicators", 280 * mib, 6 * mib, 10},
+		{"before the first collection", 0, 0, 550},
+		{"a backtest", 8 * mib, 6 * mib, 275},
+		{"indicators", 220 * mib, 6 * mib, 10},
 		{"trades", 4000 * mib, 6 * mib, 1},
 		{"a million trials", 1500 * mib, 1600 * mib, 100},
 	} {
