@@ -144,7 +144,7 @@ func (b Bills) PositionRead(now, asked exchange.Micros, size decimal.Decimal) {
 	}
 	a := &p.account
 	a.size, a.asked, a.read = p.Signed(size), asked, now
-	if a.refused != 0 && a.size.LessThan(p.Held) {
+	if a.refused != 0 && a.size.LessThan(p.Held.Add(decimal.Min(decimal.Zero, p.Added))) { // see settleCrossing
 		a.lacked = asked
 	}
 	switch {
@@ -300,7 +300,29 @@ func (b *Book) settleOvertaking(p *position) {
 func (b *Book) writeOffEntry(p *position, quantity decimal.Decimal, at exchange.Micros) {
 	hasOpened := func(o strategy.Order) bool { return o.Opens() && o.ExecutedQuantity.IsPositive() }
 	entry := &p.Orders[slices.IndexFunc(p.Orders, hasOpened)] // the latest one can be an addition without a fill
-	price := additionsOf(p).entryPrice(entry)
+	b.writeOffPart(p, entry, quantity, additionsOf(p).entryPrice(entry), at)
+}
+
+// settleCrossing writes off the part of an addition that has closed an opposite position of the user, who has opened that after
+// closing the book's contracts. The bills must be complete until a time after the position's fills, or the account must confirm it.
+func (b *Book) settleCrossing(p *position, until exchange.Micros) {
+	if !p.Added.IsNegative() || !p.Held.IsPositive() {
+		return
+	}
+	addition, a := additionsOf(p).lastFilled(), &p.account
+	isComplete := !p.has(func(o *strategy.Order) bool { return o.ExecutedQuantity.IsPositive() && o.UpdateTime > until })
+	isConfirmed := a.isFresh(b.now) && a.asked >= p.lastFill && a.size.Equal(p.Held.Add(p.Added))
+	if addition == nil || !isComplete && !isConfirmed {
+		return
+	}
+	netted := decimal.Min(p.Added.Neg(), p.Held)
+	b.ledger.setAdded(p, p.Added.Add(netted))
+	price := addition.QuoteQuantity.DivRound(addition.ExecutedQuantity, 2*exchange.UnitPlaces)
+	b.writeOffPart(p, addition, netted, price, addition.UpdateTime)
+}
+
+// writeOffPart closes a quantity of an entry or addition that has never become contracts of the position.
+func (b *Book) writeOffPart(p *position, entry *strategy.Order, quantity, price decimal.Decimal, at exchange.Micros) {
 	b.ledger.addExcess(p, entry, quantity)
 	p.goneAt = 0
 	b.ledger.setExit(p, strategy.ExitExchange, nil)

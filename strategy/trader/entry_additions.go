@@ -42,6 +42,16 @@ func (a additions) haveUsed(leg int) bool {
 	return quantity.IsPositive()
 }
 
+// lastFilled returns the latest completed addition with a fill, or nil.
+func (a additions) lastFilled() (last *strategy.Order) {
+	for i := range a.p.Orders {
+		if o := &a.p.Orders[i]; !o.Live() && o.ExecutedQuantity.IsPositive() && a.include(o) {
+			last = o
+		}
+	}
+	return last
+}
+
 // executedAfter returns the contracts of the completed additions that the exchange accepted after a time.
 func (a additions) executedAfter(at exchange.Micros) (quantity decimal.Decimal) {
 	for i := range a.p.Orders {

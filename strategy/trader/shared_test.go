@@ -176,6 +176,33 @@ func TestLaterAdditionDoesNotHideThatAStopHasClosedTheUsersContracts(t *testing.
 	}
 }
 
+func TestLateAdditionThatClosesTheUsersPositionHoldsOnlyTheRest(t *testing.T) {
+	for name, settle := range map[string]func(*driver){
+		"the bills are complete": func(d *driver) { d.now += 2 * exchange.Minute },
+		"the account shows it":   func(d *driver) { d.Bills.PositionRead(d.now, d.now, amount("405.2")) },
+	} {
+		d := driveAveraging(t, false, sharing)
+		d.trade(2, "0.95")
+		d.drain()
+		d.now += second
+		closed, reversed := d.userFill(2, "-500", "0.96"), d.userFill(3, "-100", "0.96")
+		d.executes(additionID, "0.95")
+		d.readsBills(closed, reversed)
+		if p := d.Position(0); !p.Held.Equal(amount("505.2")) { // the user may yet turn out to have bought the 100 back
+			t.Errorf("%s: holds %s at first, want 505.2", name, p.Held)
+		}
+		settle(d)
+		d.readsBills()
+
+		// The first 500 contracts have lost 20. The addition has closed 100 of the user, and left 405.2 at 0.95.
+		p := d.Position(0)
+		profit := p.Profit().Add(p.Invested()).Add(p.Held.Mul(amount("0.95"))).Sub(p.Notional).Round(8)
+		if !p.Held.Equal(amount("405.2")) || !p.Added.IsZero() || !profit.Equal(amount("-20")) {
+			t.Errorf("%s: holds %s beside %s of the user, with a profit of %s; want 405.2, 0 and -20", name, p.Held, p.Added, profit)
+		}
+	}
+}
+
 func TestLateExitThatClosesTheUsersContractsIsTakenBack(t *testing.T) {
 	d := driveShared(t)
 	d.exits()
