@@ -13,7 +13,7 @@ import (
 
 // cycles has the statistics of the finished positions.
 type cycles struct {
-	brief bool // Config.Brief
+	trial bool // Config.Trial
 
 	finished, won int
 	earned, lost  decimal.Decimal // by the cycles with a profit and by the others
@@ -51,7 +51,7 @@ func (c *cycles) count(changed []*strategy.Position) {
 			c.lost = c.lost.Sub(profit)
 		}
 		c.addExit(Exit{Reason: cmp.Or(p.Exit, ByStrategy), Cycles: 1, Profit: profit})
-		if !c.brief {
+		if !c.trial {
 			c.addMonth(Month{Month: c.monthOf(p.End), Cycles: 1, Profit: profit})
 			c.names.Count(p.EntryName, p.ExitName, profit)
 		}

@@ -57,7 +57,7 @@ func (b *Book) inLimitBuys() (amount decimal.Decimal) {
 // reviewEarmark ends the earmark of an earlier owner once the orders are back, or are no longer wanted. It returns when to call it again.
 func (b *Book) reviewEarmark() exchange.Micros {
 	e, totals := &b.earmark, &b.ledger.state.Totals
-	if totals.Earmark.IsZero() || e.setAt != 0 {
+	if e.setAt != 0 {
 		return Never
 	}
 	unspent := b.ledger.budget().Sub(b.ledger.usedBudget()).Add(b.inLimitBuys())

@@ -36,9 +36,11 @@ func (e *env) mayWaitForPrice(side exchange.Side) bool {
 
 // isFar reports whether a limit is out of reach at a price.
 func isFar(symbol *exchange.Symbol, side exchange.Side, limit, price decimal.Decimal) bool {
-	reach := symbol.Reach(side)
-	switch {
-	case reach.IsZero() || limit.IsZero():
+	if limit.IsZero() {
+		return false
+	}
+	switch reach := symbol.Reach(side); {
+	case reach.IsZero():
 		return false
 	case side == exchange.Buy:
 		return !limit.GreaterThan(price.Mul(reach))

@@ -19,7 +19,9 @@ func (pl *planner) continueSales() {
 				pl.exit(p)
 			}
 		}
-		pl.sellPart(p)
+		if p.SellsPart() { // this test is inlined
+			pl.sellPart(p)
+		}
 	}
 }
 

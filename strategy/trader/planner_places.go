@@ -118,9 +118,6 @@ type rankedPurchase struct {
 // freePlaces cancels those of the symbol's excess orders that are the book's.
 func (pl *planner) freePlaces() {
 	x := pl.executor
-	if !x.placesTaken || !pl.retryOrders {
-		return
-	}
 	x.placesTaken = false
 	excess := x.excessOrders()
 	if excess <= 0 {
