@@ -52,8 +52,14 @@ func runChartDeals(w *world) error {
 	settings := chartSettings(chartBudget)
 	settings["strategy"] = "dca"
 	settings["params"] = fields{"safety_orders": "1", "deviation": "0.015", "profit_target": "0.03"}
-	if onFutures() && w.seed%12 >= 6 {
-		r.side, settings["strategy"] = -1, "dca-short"
+	if onFutures() {
+		terms := ladderTerms{direction: long, distances: []float64{0.015}}
+		if w.seed%12 >= 6 {
+			r.side, settings["strategy"], terms.direction = -1, "dca-short", short
+		}
+		for _, symbol := range r.symbols {
+			r.venue.futures.expectLadder(symbol, terms)
+		}
 	}
 	return r.play(func() {
 		r.repeatPrices()
