@@ -44,14 +44,16 @@ func (l *ledger) count() *budgetCount {
 	if profit := state.CountedProfit(l.positions.views, l.settings.Reinvest); !c.valid || !profit.Equal(c.profit) {
 		l.countProfit(profit)
 	}
-	c.valid, c.input, c.cash = true, budgetInput{state.Totals.Cash, state.RemainderCost, l.ends}, state.Totals.Cash.Sub(c.included)
+	c.valid, c.input = true, budgetInput{state.Totals.Cash, state.RemainderCost, l.ends}
+	c.cash = state.Totals.Cash.Sub(c.included)
 	return c
 }
 
 // countProfit sets the parts of the budgetCount that a purchase does not change.
 func (l *ledger) countProfit(profit decimal.Decimal) {
 	s, c := &l.settings, &l.counted
-	c.profit, c.present, c.left = profit, s.Budget, s.Budget
+	c.profit = profit
+	c.present, c.left = s.Budget, s.Budget
 	switch {
 	case !s.Reduced.IsZero():
 		c.left = s.Reduced.Left
