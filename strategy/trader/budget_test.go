@@ -106,3 +106,37 @@ func TestFarStopDidNotLetAPurchaseShrink(t *testing.T) {
 		})
 	}
 }
+
+// A script's equity is its budget plus its cash, so a result must be in only one of them.
+func TestCashOfADecisionLacksWhatTheBudgetIncludes(t *testing.T) {
+	for _, tt := range []struct {
+		profit, want string
+		reinvest     bool
+	}{{"50", "50", false}, {"-100", "0", false}, {"50", "0", true}} {
+		var seen decimal.Decimal
+		watches := script(func(in *strategy.Input) []strategy.TargetOrder {
+			seen = in.Cash
+			return nil
+		})
+		definition := &strategy.Definition{New: func(strategy.Market, strategy.Params) (strategy.Strategy, error) { return watches, nil }}
+		state := strategy.BookState{Totals: strategy.Totals{Cash: amount(tt.profit)}}
+		d := driveSymbol(t, "XRPUSDT", definition, state, func(c *trader.LiveConfig) {
+			c.Settings.ReinvestFrom, c.Settings.Reinvest = new(decimal.Zero), tt.reinvest
+		})
+		if d.trade(1, "1"); !seen.Equal(amount(tt.want)) {
+			t.Errorf("%+v: the cash is %s", tt, seen)
+		}
+	}
+}
+
+func TestSmallPurchaseOfABuiltInStrategyMustStaySellableAfterLosses(t *testing.T) {
+	buys := script(func(*strategy.Input) []strategy.TargetOrder {
+		return []strategy.TargetOrder{{Side: exchange.Buy, Spend: amount("6")}}
+	})
+	create := func(strategy.Market, strategy.Params) (strategy.Strategy, error) { return buys, nil }
+	hasLost := func(c *trader.LiveConfig) { c.Settings.ReinvestFrom = new(amount("900")) }
+	d := driveSymbol(t, "XRPUSDT", &strategy.Definition{AtMarket: true, New: create}, strategy.BookState{}, hasLost)
+	if d.trade(1, "1"); !d.UsedUp() || len(d.Positions()) > 0 {
+		t.Errorf("used up: %t, with %d positions; want no purchase", d.UsedUp(), len(d.Positions()))
+	}
+}
