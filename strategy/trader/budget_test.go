@@ -123,7 +123,8 @@ func TestCashOfADecisionLacksWhatTheBudgetIncludes(t *testing.T) {
 		d := driveSymbol(t, "XRPUSDT", definition, state, func(c *trader.LiveConfig) {
 			c.Settings.ReinvestFrom, c.Settings.Reinvest = new(decimal.Zero), tt.reinvest
 		})
-		if d.trade(1, "1"); !seen.Equal(amount(tt.want)) {
+		d.trade(1, "1")
+		if !seen.Equal(amount(tt.want)) {
 			t.Errorf("%+v: the cash is %s", tt, seen)
 		}
 	}
@@ -136,7 +137,8 @@ func TestSmallPurchaseOfABuiltInStrategyMustStaySellableAfterLosses(t *testing.T
 	create := func(strategy.Market, strategy.Params) (strategy.Strategy, error) { return buys, nil }
 	hasLost := func(c *trader.LiveConfig) { c.Settings.ReinvestFrom = new(amount("900")) }
 	d := driveSymbol(t, "XRPUSDT", &strategy.Definition{AtMarket: true, New: create}, strategy.BookState{}, hasLost)
-	if d.trade(1, "1"); !d.UsedUp() || len(d.Positions()) > 0 {
+	d.trade(1, "1")
+	if !d.UsedUp() || len(d.Positions()) > 0 {
 		t.Errorf("used up: %t, with %d positions; want no purchase", d.UsedUp(), len(d.Positions()))
 	}
 }
