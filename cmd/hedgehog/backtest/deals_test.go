@@ -144,7 +144,7 @@ func TestSignalsThatABacktestRefuses(t *testing.T) {
 		first + strings.Replace(first, "01T01", "41T01", 1):         `line 2: time "2024-01-41T01:00:00Z"`,
 		first + strings.Replace(first, `"a"`, `"a b"`, 1):           "line 2: request_id",
 		first + strings.Replace(first, "AAA", "BBB", 1):             "line 2: BBB is not among the basket's symbols",
-		first + strings.Replace(first, "enter_long", "buy", 1):      "line 2: want a",
+		first + strings.Replace(first, "enter_long", "buy", 1):      `line 2: want "weight"`,
 		first + strings.Replace(first, "enter", "exit", 1):          "line 2: an earlier signal with the request_id a",
 		first + strings.Replace(first, "}", "} x", 1):               "line 2: invalid character",
 		first + `{"request_id": "b", "symbol": "AAA", "weight": 1}`: `line 2: a past signal needs a "time"`,

@@ -43,7 +43,7 @@ func startSimulation(t *testing.T) string {
 	t.Helper()
 	dir := t.TempDir()
 	n := programtest.Start(t, "node", "--data-dir", dir, "--http", "127.0.0.1:0", "--bind", "127.0.0.1:0", "--profile", "local",
-		"--sim-symbols", "BTCUSDT,ETHUSDT,SOLUSDT,XRPUSDT,ADAUSDT")
+		"--sim-symbols", "BTCUSDT,ETHUSDT,SOLUSDT,XRPUSDT,LTCUSDT")
 	t.Setenv("HEDGEHOG_NODE", n.Await("node started")["http"].(string))
 	programtest.MustRun(t, "status", "--wait", "1m")
 	return dir
