@@ -82,7 +82,7 @@ func (s *Settings) PresentBudget(profit decimal.Decimal) decimal.Decimal {
 	return s.Dividable(s.BudgetLeft(profit))
 }
 
-// Dividable returns the PresentBudget for a BudgetLeft.
+// Dividable computes PresentBudget from the result of BudgetLeft.
 func (s *Settings) Dividable(left decimal.Decimal) decimal.Decimal {
 	if s.Reinvest {
 		return left

@@ -94,8 +94,8 @@ func (l *Link) Send(ctx context.Context, path string, deadline exchange.Micros, 
 	return resp, err
 }
 
-// measureUntil replaces an estimate of the clock. At the deadline it leaves that to Run, so that a slow line does not keep
-// the caller from learning that its order was rejected.
+// measureUntil measures the clock to replace old. If the deadline passes first, it returns and lets Run measure it, so a slow line
+// does not delay the report of a rejected order.
 func (l *Link) measureUntil(ctx context.Context, old exchange.ClockEstimate, deadline exchange.Micros) error {
 	ctx, cancel, err := l.WithDeadline(ctx, deadline)
 	if err != nil {

@@ -173,7 +173,7 @@ func bit(b bool) int {
 	return 0
 }
 
-// both is And for the values of two conditions. The bits of 1 and of an undefined value together are undefined.
+// both computes And for two conditions, each 0, 1 or NaN. The bitwise OR of 1 and NaN is NaN.
 func both(x, y float64) float64 {
 	a, b := math.Float64bits(x), math.Float64bits(y)
 	union := a | b

@@ -303,8 +303,8 @@ func (b *Book) writeOffEntry(p *position, quantity decimal.Decimal, at exchange.
 	b.writeOffPart(p, entry, quantity, additionsOf(p).entryPrice(entry), at)
 }
 
-// settleCrossing writes off the part of an addition that has closed an opposite position of the user, who has opened that after
-// closing the book's contracts. The bills must be complete until a time after the position's fills, or the account must confirm it.
+// settleCrossing corrects a position after the user has reversed it by hand. A late addition then closes the user's contracts first,
+// so that quantity is written off. It waits until the bills cover all fills, or a read of the account confirms the size.
 func (b *Book) settleCrossing(p *position, until exchange.Micros) {
 	if !p.Added.IsNegative() || !p.Held.IsPositive() {
 		return
@@ -321,7 +321,7 @@ func (b *Book) settleCrossing(p *position, until exchange.Micros) {
 	b.writeOffPart(p, addition, netted, price, addition.UpdateTime)
 }
 
-// writeOffPart closes a quantity of an entry or addition that has never become contracts of the position.
+// writeOffPart closes the quantity of an entry or addition that only offset the user's position.
 func (b *Book) writeOffPart(p *position, entry *strategy.Order, quantity, price decimal.Decimal, at exchange.Micros) {
 	b.ledger.addExcess(p, entry, quantity)
 	p.goneAt = 0

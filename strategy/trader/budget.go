@@ -110,8 +110,8 @@ func (l *ledger) exceedsByDust(total, budget decimal.Decimal) bool {
 	}
 }
 
-// followBudget gives the strategy the present budget before a decision. It returns the rest of the book's cash, or a script's
-// equity would have the profit twice.
+// followBudget gives the strategy the present budget before a decision. It returns the cash that this budget does not include, so
+// that a script's equity counts the profit once.
 func (b *Book) followBudget() decimal.Decimal {
 	c := b.ledger.count()
 	if !c.present.Equal(b.market.Budget) {
@@ -181,8 +181,8 @@ func (pl *planner) checkLosses(p *position, t *strategy.TargetOrder, r exchange.
 	}
 }
 
-// isSmallByChoice reports whether a script may have asked for a fixed amount, which no higher budget would enlarge: it is a part of
-// the budget that the exchange accepts, or would be too small without losses too.
+// isSmallByChoice reports whether a script's purchase may be a fixed amount, which a higher budget would not change. That is so if it
+// meets the exchange's minimums with less than half of the budget, or if it would be too small even without losses.
 func (pl *planner) isSmallByChoice(t *strategy.TargetOrder, quantity decimal.Decimal, pricing *exchange.Pricing) bool {
 	if !pl.scripted || pl.isExhausted() {
 		return false
@@ -217,8 +217,8 @@ func (pl *planner) safetyOrdersAreLargeEnough(terms strategy.Terms) bool {
 	return true
 }
 
-// mayShrinkTo is isLargeEnough for a purchase that losses or a lack of money have reduced from a whole quantity. A stop at which not even
-// that could be sold counts as none, since the strategy has been allowed to buy with it.
+// mayShrinkTo is isLargeEnough for a purchase that was reduced from whole to quantity. It ignores the stop if whole is too small to
+// sell there too, because the reduction is then not the cause.
 func (e *env) mayShrinkTo(quantity, whole, price, ownStop decimal.Decimal) bool {
 	if e.perpetual || e.isLargeEnough(whole, price, ownStop) {
 		return e.isLargeEnough(quantity, price, ownStop)

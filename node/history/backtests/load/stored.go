@@ -174,7 +174,7 @@ func (s *Source) chooseCandles(ctx context.Context, db *storage.DB, lengths []in
 	return found, nil
 }
 
-// isWarmUp reports whether the candles of a length cover what a backtest downloads before a start within the shorter candles.
+// isWarmUp reports whether candles span the warm-up of a backtest that starts within the shorter candles.
 // Downloads are rounded to whole days.
 func isWarmUp(minutes int, candles, shorter period) bool {
 	warmUp := exchange.Minutes(strategy.MaxCandles * minutes)
