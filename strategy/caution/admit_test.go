@@ -66,6 +66,8 @@ func TestARefusalHasAdviceThatWorksAndSparesStoredSettings(t *testing.T) {
 		{"naive", "--trailing-from 3% --trailing-stop 1%", "--set profit_target=6%"},
 		{"trend", "--stop-loss 0.05%", "--stop-loss 5%"},
 		{"trend", "--trailing-stop 0.05%", "--trailing-stop 5%"},
+		{"trend", "--take-profit 0.1%", "fees of a round trip, 0.2%"},
+		{"trend", "--take-profit 0.2%", "--take-profit 0.4%"}, // the sale's fee is the larger one
 		{"trend", "--trailing-from 3%", "--trailing-stop"},
 		{"trend", "--trailing-from 3% --trailing-stop 1% --take-profit 2%", "sells before it starts"},
 		{"trend", "--leverage 5 --stop-loss 10%", "at 10%"},
@@ -117,6 +119,9 @@ func TestAChangeThatIntroducesNothingIsAdmitted(t *testing.T) {
 		{"trend", "--trailing-stop 1% --trailing-from 3%", "--trailing-stop 0"},
 		{"dca", "--set rsi_below=30 --set rsi_period=7", "--set rsi_below=0"},
 		{"dca", "", "--take-profit-table 0s=0.01,1h=0.005"},
+		{"dca", "", "--take-profit 0.1%"}, // its target is a profit after fees
+		{"trend", "", "--take-profit 0.21%"},
+		{"trend", "", "--take-profit-table 0s=0.01,1h=0.001"},
 	} {
 		before := withFlags(t, strategy.DefaultSettings(c.strategy), c.stored)
 		if _, err := bookOf(t, &before).Admit(before, withFlags(t, before, c.flags)); err != nil {

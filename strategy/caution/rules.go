@@ -84,7 +84,7 @@ func trailOf(s *strategy.Settings) decimal.Decimal {
 	return decimal.Min(widest, s.TrailingStop)
 }
 
-// stopRules are about stop-losses and trailing stops.
+// stopRules are about stop-losses and trailing stops, and about exits that are too near for the fees.
 func (b Book) stopRules(s *strategy.Settings) []rule {
 	rebuys := func(name, flag string, distance decimal.Decimal) rule {
 		return forbidNew(NeedsStopPrice(s) && distance.Sign() > 0, fmt.Sprintf("a %s does not limit the loss of a grid, which buys again "+
@@ -109,6 +109,9 @@ func (b Book) stopRules(s *strategy.Settings) []rule {
 		rebuys("trailing stop", "--trailing-stop", s.TrailingStop),
 		tooNear("stop-loss", "--stop-loss", s.StopLoss),
 		tooNear("trailing stop", "--trailing-stop", trailsAtOnce),
+		forbid(s.TakeProfit.Sign() > 0 && !s.TakeProfit.GreaterThan(fees), s.TakeProfit, fmt.Sprintf("the take-profit of %s does not "+
+			"cover the fees of a round trip, %s, so each sale is a loss: give more, such as --take-profit %s",
+			percent(s.TakeProfit), percent(fees), percent(fees.Add(fees)))),
 		forbid(s.TrailingFrom.Sign() > 0 && s.TrailingStop.IsZero(), s.TrailingFrom,
 			"trailing_from has no effect without a trailing stop: set its distance, as in --trailing-stop 1%"),
 		forbidNew(s.TrailingStop.Sign() > 0 && startsTooLate,
