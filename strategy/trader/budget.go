@@ -182,13 +182,13 @@ func (pl *planner) checkLosses(p *position, t *strategy.TargetOrder, r exchange.
 }
 
 // isSmallByChoice reports whether a script's purchase may be a fixed amount, which a higher budget would not change. That is so if it
-// meets the exchange's minimums with less than half of the budget, or if it would be too small even without losses.
+// is no share and meets the exchange's minimums with less than half of the budget, or if it would be too small even without losses.
 func (pl *planner) isSmallByChoice(t *strategy.TargetOrder, quantity decimal.Decimal, pricing *exchange.Pricing) bool {
 	if !pl.scripted || pl.isExhausted() {
 		return false
 	}
 	price, whole := pricing.Price(), pl.quantityWithoutLosses(t, pricing)
-	isPart := pricing.Cost(quantity).LessThan(pl.ledger.budget().Mul(half))
+	isPart := !t.IsShare && pricing.Cost(quantity).LessThan(pl.ledger.budget().Mul(half))
 	return isPart && pl.market.Symbol.MeetsMinimums(quantity, price) || !pl.mayShrinkTo(whole, whole, price, t.Stop)
 }
 
