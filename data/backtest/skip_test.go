@@ -3,6 +3,7 @@ package backtest_test
 import (
 	"encoding/json"
 	"fmt"
+	"math/rand/v2"
 	"slices"
 	"testing"
 	"time"
@@ -16,6 +17,7 @@ import (
 	"hedgehog/strategy/builtin/dca"
 	"hedgehog/strategy/builtin/grid"
 	"hedgehog/strategy/builtin/trend"
+	"hedgehog/strategy/portfolio"
 )
 
 // apart returns the trades with a hole before each, so that none is skipped.
@@ -74,6 +76,17 @@ func drawMember(rt *rapid.T, minutes int, scripts map[string]*strategy.Definitio
 	return c
 }
 
+// randomSignals returns entries and some exits during the time of the trades.
+func randomSignals(seed uint64, symbols []string, trades []exchange.Trade) *backtest.Signals {
+	r := rand.New(rand.NewPCG(seed, 2))
+	all := make([]backtest.PastSignal, 30)
+	for i := range all {
+		weights := map[string]decimal.Decimal{among(r, symbols...): d(among(r, "1", "1", "0"))}
+		all[i] = backtest.PastSignal{Received: among(r, trades...).Time + 1, Signal: &portfolio.Signal{ID: fmt.Sprint(i), Weights: weights}}
+	}
+	return backtest.NewSignals(all, strategy.Minute)
+}
+
 func TestSkippingChangesNoResultOfSeveralSymbols(t *testing.T) {
 	scripts := map[string]*strategy.Definition{
 		"rules": localScript(t, "rules", "timeframe = \"5m\"\nwarmup = 2\nentry = close > open\nexit = close < open"),
@@ -86,6 +99,10 @@ func TestSkippingChangesNoResultOfSeveralSymbols(t *testing.T) {
 		names := []string{"XRPUSDT", "ADAUSDT", "TRXUSDT"}[:rapid.IntRange(1, 3).Draw(rt, "symbols")]
 		hold := rapid.IntRange(0, len(names)).Draw(rt, "slots") // 0: no basket
 		wallet, seed := d(rapid.SampledFrom([]string{"0", "700", "1500"}).Draw(rt, "wallet")), rapid.Uint64().Draw(rt, "seed")
+		basket := backtest.GivenBasket(names, "USDT", hold, d(fmt.Sprint(1000*hold)))
+		if isDealer := member.Definition == &dca.Definition; isDealer && rapid.Bool().Draw(rt, "signals") {
+			basket.Signals = randomSignals(seed, names, swings(seed, 600, minutes, step, 0))
+		}
 		run := func(taskOf func(backtest.Config, []exchange.Trade) backtest.Task) (o activity) {
 			var tasks []backtest.Task
 			orders := make([][]string, len(names))
@@ -99,7 +116,7 @@ func TestSkippingChangesNoResultOfSeveralSymbols(t *testing.T) {
 			if hold == 0 {
 				p, err = backtest.RunPortfolio(t.Context(), wallet, tasks)
 			} else {
-				p, err = backtest.RunBasket(t.Context(), backtest.GivenBasket(names, "USDT", hold, d(fmt.Sprint(1000*hold))), wallet, tasks)
+				p, err = backtest.RunBasket(t.Context(), basket, wallet, tasks)
 			}
 			if err != nil {
 				rt.Fatal(err)

@@ -1,7 +1,10 @@
 package risk_test
 
 import (
+	"fmt"
 	"testing"
+
+	"pgregory.net/rapid"
 
 	"hedgehog/strategy"
 	"hedgehog/strategy/risk"
@@ -41,4 +44,36 @@ func TestResumeRestartsOnlyTheLimitsThatWereReached(t *testing.T) {
 			}
 		})
 	}
+}
+
+// The position has ten coins, so the limits of 30 and 40 are falls of 3 since the day's start, and of 4 from the high.
+func TestRandomPricesAndResumesAgreeWithAPlainCount(t *testing.T) {
+	rapid.Check(t, func(t *rapid.T) {
+		limits := strategy.AssetLimits{DailyLoss: d("30"), Drawdown: d("40")}
+		l := newLedger(limits)
+		l.rules.Version = rapid.SampledFrom([]strategy.ClusterVersion{strategy.V15, strategy.Newest}).Draw(t, "version")
+		l.buy("10", "10")
+		l.fill("10", "100")
+		start, high, lostDay, lostHigh := 10, 10, false, false
+		for _, price := range rapid.SliceOfN(rapid.IntRange(4, 14), 1, 30).Draw(t, "prices") {
+			l.mark(fmt.Sprint(price))
+			high = max(high, price)
+			lostDay, lostHigh = lostDay || start-price >= 3, lostHigh || high-price >= 4
+			l.assets["USDT"].Limit(limits, l.rules.Version)
+			if refusal := l.buy("1", "4"); (refusal != nil) != (lostDay || lostHigh) {
+				t.Fatalf("at %d, after a start at %d and a high of %d, the refusal is %v", price, start, high, refusal)
+			}
+			if !rapid.Bool().Draw(t, "resumes") {
+				continue
+			}
+			l.assets["USDT"].Resume(limits, l.rules.Version)
+			if lostDay || l.rules.Version == strategy.V15 {
+				start = price
+			}
+			if lostHigh || l.rules.Version == strategy.V15 {
+				high = price
+			}
+			lostDay, lostHigh = false, false
+		}
+	})
 }

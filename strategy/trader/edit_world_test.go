@@ -3,11 +3,14 @@ package trader_test
 import (
 	"context"
 	"math/rand/v2"
+	"slices"
 	"strings"
 	"testing"
 
 	"hedgehog/exchange"
 	"hedgehog/exchange/sim"
+	"hedgehog/strategy"
+	"hedgehog/strategy/builtin/grid"
 )
 
 const faultsEnd = 300 * second
@@ -41,7 +44,13 @@ func (w *world) editByHand(r *rand.Rand, limit exchange.Micros) bool {
 
 // awaitReplacement checks that an edited order has ended once an owner has run for limit in a symbol that is not halted.
 func (w *world) awaitReplacement(ref exchange.OrderRef, since, limit exchange.Micros) {
-	if there, err := w.engine.Order("a", ref); err != nil || there.Status.Done() {
+	there, err := w.engine.Order("a", ref)
+	if err != nil || there.Status.Done() {
+		return
+	}
+	// A grid's lots keep the sales of a former range. A restored log that lacks such a sale cannot tell an edit from that.
+	isGridSale := w.definition == &grid.Definition && there.Side == exchange.Sell && !there.Type.HasStopPrice()
+	if isGridSale && !w.logHas(ref.ClientID) {
 		return
 	}
 	if w.owner == nil || w.halted {
@@ -51,6 +60,15 @@ func (w *world) awaitReplacement(ref exchange.OrderRef, since, limit exchange.Mi
 		w.fail("%s is still open after its edit", ref.ClientID)
 	}
 	w.after(second, func() { w.awaitReplacement(ref, since, limit) })
+}
+
+func (w *world) logHas(clientID string) bool {
+	for _, p := range w.positions {
+		if slices.ContainsFunc(p.Orders, func(o strategy.Order) bool { return o.ClientID == clientID }) {
+			return true
+		}
+	}
+	return false
 }
 
 func TestEditedOrdersAreReplacedAfterFaults(t *testing.T) {
