@@ -300,7 +300,11 @@ func (b *Book) settleOvertaking(p *position) {
 func (b *Book) writeOffEntry(p *position, quantity decimal.Decimal, at exchange.Micros) {
 	hasOpened := func(o strategy.Order) bool { return o.Opens() && o.ExecutedQuantity.IsPositive() }
 	entry := &p.Orders[slices.IndexFunc(p.Orders, hasOpened)] // the latest one can be an addition without a fill
-	b.writeOffPart(p, entry, quantity, additionsOf(p).entryPrice(entry), at)
+	price := entry.QuoteQuantity.DivRound(entry.ExecutedQuantity, 2*exchange.UnitPlaces)
+	if additionsOf(p).exist() {
+		price = p.AveragePrice()
+	}
+	b.writeOffPart(p, entry, quantity, price, at)
 }
 
 // settleCrossing corrects a position after the user has reversed it by hand. A late addition then closes the user's contracts first,

@@ -72,14 +72,6 @@ func (a additions) arePossible() bool {
 // isOutdated reports whether o is an addition to a position that has begun to close since o was planned.
 func (a additions) isOutdated(o *strategy.Order) bool { return a.include(o) && !a.arePossible() }
 
-// entryPrice returns the price at which the position's contracts were opened. first is the order that has opened the position.
-func (a additions) entryPrice(first *strategy.Order) decimal.Decimal {
-	if a.exist() {
-		return a.p.AveragePrice()
-	}
-	return first.QuoteQuantity.DivRound(first.ExecutedQuantity, 2*exchange.UnitPlaces)
-}
-
 // partialFillError returns the error for an entry that has ended with a part of its contracts.
 func (a additions) partialFillError(o *strategy.Order) error {
 	if a.include(o) {
