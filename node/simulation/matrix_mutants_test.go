@@ -25,7 +25,8 @@ var matrixMutants = mutanttest.Mutants{
 	if MUTANT {
 		t.Stop = decimal.Zero
 	}`}},
-	"matrix: trailing stop":       never("strategy/trader/exitrules.go", `p.Stopped(e.price, l.trailingStop.price)`),
+	"matrix: trailing stop": append(never("strategy/trader/exitrules.go", `return e.restsTrail`), // or its order would sell
+		never("strategy/trader/exitrules.go", `p.Stopped(e.price, l.trailingStop.price)`)...),
 	"matrix: trailing stop alone": never("strategy/trader/exitrules.go", `return e.restsTrail`),
 	"matrix: max age":             never("strategy/trader/exitrules.go", `e.now >= l.maxAge.deadline`),
 	"matrix: halt --sell":         never("strategy/trader/exitrules.go", `case e.orderedExit() != ""`),
