@@ -52,7 +52,9 @@ func TestRandomPricesAndResumesAgreeWithAPlainCount(t *testing.T) {
 		limits := strategy.AssetLimits{DailyLoss: d("30"), Drawdown: d("40")}
 		l := newLedger(limits)
 		l.rules.Version = rapid.SampledFrom([]strategy.ClusterVersion{strategy.V15, strategy.Newest}).Draw(t, "version")
-		l.buy("10", "10")
+		if refusal := l.buy("10", "10"); refusal != nil {
+			t.Fatal(refusal)
+		}
 		l.fill("10", "100")
 		start, high, lostDay, lostHigh := 10, 10, false, false
 		for _, price := range rapid.SliceOfN(rapid.IntRange(4, 14), 1, 30).Draw(t, "prices") {
