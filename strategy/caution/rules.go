@@ -84,7 +84,7 @@ func trailOf(s *strategy.Settings) decimal.Decimal {
 	return decimal.Min(widest, s.TrailingStop)
 }
 
-// stopRules are about stop-losses and trailing stops, and about exits that are too near for the fees.
+// stopRules are about stop-losses, trailing stops, and take-profits below the fees.
 func (b Book) stopRules(s *strategy.Settings) []rule {
 	rebuys := func(name, flag string, distance decimal.Decimal) rule {
 		return forbidNew(NeedsStopPrice(s) && distance.Sign() > 0, fmt.Sprintf("a %s does not limit the loss of a grid, which buys again "+

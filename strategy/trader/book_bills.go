@@ -307,8 +307,8 @@ func (b *Book) writeOffEntry(p *position, quantity decimal.Decimal, at exchange.
 	b.writeOffPart(p, entry, quantity, price, at)
 }
 
-// settleCrossing corrects a position after the user has reversed it by hand. A late addition then closes the user's contracts first,
-// so that quantity is written off. It waits until the bills cover all fills, or a read of the account confirms the size.
+// settleCrossing writes off the part of a late addition that offset the user's opposite position. It does nothing until the bills
+// cover all fills or the account confirms the position's size.
 func (b *Book) settleCrossing(p *position, until exchange.Micros) {
 	if !p.Added.IsNegative() || !p.Held.IsPositive() {
 		return

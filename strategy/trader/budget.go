@@ -181,8 +181,8 @@ func (pl *planner) checkLosses(p *position, t *strategy.TargetOrder, r exchange.
 	}
 }
 
-// isSmallByChoice reports whether a script's purchase may be a fixed amount, which a higher budget would not change. That is so if it
-// is no share and meets the exchange's minimums with less than half of the budget, or if it would be too small even without losses.
+// isSmallByChoice reports whether a script's purchase is small regardless of losses. Either it would be too small without them, or it
+// looks like a fixed amount: it is not marked IsShare, costs less than half the budget, and meets the exchange's minimums.
 func (pl *planner) isSmallByChoice(t *strategy.TargetOrder, quantity decimal.Decimal, pricing *exchange.Pricing) bool {
 	if !pl.scripted || pl.isExhausted() {
 		return false

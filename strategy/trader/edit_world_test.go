@@ -48,7 +48,7 @@ func (w *world) awaitReplacement(ref exchange.OrderRef, since, limit exchange.Mi
 	if err != nil || there.Status.Done() {
 		return
 	}
-	// A grid's lots keep the sales of a former range. A restored log that lacks such a sale cannot tell an edit from that.
+	// If a restored log lacks a grid's sale, an edited price looks like one from a former range, so the grid keeps it.
 	isGridSale := w.definition == &grid.Definition && there.Side == exchange.Sell && !there.Type.HasStopPrice()
 	if isGridSale && !w.logHas(ref.ClientID) {
 		return

@@ -10,14 +10,6 @@ import (
 	"hedgehog/strategy"
 )
 
-func (w *world) openOrders() []exchange.Order {
-	open, err := w.client.OpenOrders(context.Background(), w.symbol.Name)
-	if err != nil {
-		w.fail("open orders: %v", err)
-	}
-	return open
-}
-
 // checkPlaces checks that no purchase of the book rests while more orders are open than there are places.
 func (w *world) checkPlaces(places int) {
 	open := w.openOrders()
