@@ -10,7 +10,10 @@ import (
 	"os"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"syscall"
+	"testing"
+	"testing/synctest"
 	"time"
 
 	"hedgehog/cluster/peer"
@@ -32,6 +35,7 @@ type stream struct {
 	mu            sync.Mutex
 	arrived       bytes.Buffer
 	failed        error // returned by Read after all data has been read
+	endWaits      bool  // failed was set before the last data was read, as after a pause
 	readDeadline  time.Time
 	deadlineTimer *time.Timer
 	changed       chan struct{}
@@ -102,8 +106,14 @@ func (s *stream) Read(p []byte) (int, error) {
 			if s.arrived.Len() > 0 || s.failed != nil {
 				s.signal()
 			}
+			s.endWaits = s.failed != nil
 			s.mu.Unlock()
 			return n, nil
+		case s.endWaits: // the end cancels the request that was just read, and chance would decide how far its handler has got
+			s.endWaits = false
+			s.mu.Unlock()
+			s.w.turns.await(s.name, 0)
+			continue
 		case s.failed != nil:
 			err := s.failed
 			s.signal()
@@ -276,7 +286,7 @@ func (s *stream) SetReadDeadline(t time.Time) error {
 	return nil
 }
 
-// abort closes all connections of the incarnation. The other ends are notified, except
+// closeConnections closes all connections of the incarnation. The other ends are notified, except
 // after a power cut.
 func (inc *incarnation) closeConnections(how string) {
 	w := inc.machine.w
@@ -464,4 +474,22 @@ func (p *port) close() {
 	for _, l := range p.listeners {
 		_ = l.Close()
 	}
+}
+
+func TestHandlerRunsBeforeTheEndThatHasWaitedWithItsRequest(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		_, s := newStreams(&world{}, operator, "n1", nil, nil, nil, nil)
+		s.receive(&chunk{content: []byte("request")})
+		s.fail(io.EOF)
+		began := time.Now()
+		var handled atomic.Bool
+		if _, err := io.ReadFull(s, make([]byte, len("request"))); err != nil {
+			t.Fatal(err)
+		}
+		go handled.Store(true)
+		_, err := s.Read(make([]byte, 1))
+		if took := time.Since(began); !errors.Is(err, io.EOF) || !handled.Load() || took != 0 {
+			t.Errorf("%v after %v, handled: %t; want the end at once, after the handler", err, took, handled.Load())
+		}
+	})
 }
