@@ -1,7 +1,10 @@
 package integration_test
 
 import (
+	"fmt"
+	"net/http"
 	"path/filepath"
+	"strings"
 	"testing"
 
 	"hedgehog/storage"
@@ -34,4 +37,29 @@ func TestEveryNodeKnowsTheCommissionsOfTradedSymbols(t *testing.T) {
 			}
 		}
 	})
+}
+
+func TestFirstStartJudgesExitsByTheAccountsFees(t *testing.T) {
+	const trading = `"strategy":"trend","status":"on","budget":"100","take_profit":"%s"}}`
+	starts := map[string]string{
+		"PATCH /symbols/XRPUSDT":  `{"book":"trend","trading":{`,
+		"POST /baskets/top/start": `{"top":1,"hold":1,"trading":{`,
+	}
+	for _, c := range []struct{ commission, roundTrip, tooLow, enough string }{
+		{"0.0035", "0.7%", "0.005", "0.008"},
+		{"0.0002", "0.04%", "0.0003", "0.0015"},
+	} {
+		for route, begin := range starts {
+			t.Run(c.commission+" "+route, func(t *testing.T) {
+				inVirtualTime(t, func(t *testing.T) {
+					r := startProblemRun(t, problemCase{commission: c.commission})
+					answer := r.request(route, begin+fmt.Sprintf(trading, c.tooLow), http.StatusBadRequest)
+					if want := "fees of a round trip, " + c.roundTrip; !strings.Contains(string(answer), want) {
+						t.Errorf("%s, want %q", answer, want)
+					}
+					r.request(route, begin+fmt.Sprintf(trading, c.enough), http.StatusOK)
+				})
+			})
+		}
+	}
 }

@@ -49,6 +49,9 @@ func startProblemRun(t *testing.T, p problemCase) *problemRun {
 	config := sim.DefaultConfig(simulatedInfo(t, symbols...))
 	config.Journal = filepath.Join(t.TempDir(), "journal")
 	r.journal = config.Journal
+	if p.commission != "" {
+		config.Commission = decimal.RequireFromString(p.commission)
+	}
 	if p.futures {
 		r.contracts = followContracts(t, &config)
 		r.contracts.adds = p.adds

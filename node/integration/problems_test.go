@@ -45,6 +45,8 @@ type problemCase struct {
 	adds bool
 	// distance is the round trip to the exchange.
 	distance time.Duration
+	// commission is the account's rate, if it is not the usual one.
+	commission string
 
 	given, cause, fix steps
 	useless           steps // tried before the fix

@@ -110,7 +110,7 @@ func (b Book) stopRules(s *strategy.Settings) []rule {
 		tooNear("stop-loss", "--stop-loss", s.StopLoss),
 		tooNear("trailing stop", "--trailing-stop", trailsAtOnce),
 		forbid(s.TakeProfit.Sign() > 0 && !s.TakeProfit.GreaterThan(fees), s.TakeProfit, fmt.Sprintf("the take-profit of %s does not "+
-			"cover the fees of a round trip, %s, so each sale is a loss: give more, such as --take-profit %s",
+			"cover the fees of a round trip, %s without discounts: give more, such as --take-profit %s",
 			percent(s.TakeProfit), percent(fees), percent(fees.Add(fees)))),
 		forbid(s.TrailingFrom.Sign() > 0 && s.TrailingStop.IsZero(), s.TrailingFrom,
 			"trailing_from has no effect without a trailing stop: set its distance, as in --trailing-stop 1%"),
