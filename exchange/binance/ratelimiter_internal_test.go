@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"net/http"
+	"runtime"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -192,4 +193,39 @@ func TestSalesWereRefusedAlthoughThoseBeforeThemMadeRoom(t *testing.T) {
 			}
 		})
 	}
+}
+
+// deadlineHook is a context that calls a function whenever its deadline is read.
+type deadlineHook struct {
+	context.Context
+	call func()
+}
+
+func (h deadlineHook) Deadline() (time.Time, bool) {
+	h.call()
+	return h.Context.Deadline()
+}
+
+// The answer arrives after the sale has found the limit used up, and before the limiter decides whether it may wait.
+func TestSaleIsSentIfAnAnswerHasJustMadeRoom(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		l := newLimiter(time.Now, time.Now)
+		time.Sleep(time.Second)
+		sale := cost{weight: 1, orders: 1, highPriority: true}
+		earlier, _ := l.tryAcquire(cost{weight: 1, orders: 100, highPriority: true})
+		var answering sync.WaitGroup
+		defer answering.Wait()
+		answer := sync.OnceFunc(func() {
+			answering.Go(func() { l.release(earlier, cost{orders: 100}, http.Header{"X-Mbx-Order-Count-10s": {"0"}}) })
+			for l.delay(sale) > 0 { // the release cannot end, since it needs the queue
+				runtime.Gosched()
+			}
+		})
+		ctx, cancel := context.WithTimeout(t.Context(), time.Second)
+		defer cancel()
+		began := time.Now()
+		if _, err := l.acquire(deadlineHook{ctx, answer}, sale); err != nil || time.Since(began) > 0 {
+			t.Errorf("%v after %v, want the sale sent at once", err, time.Since(began))
+		}
+	})
 }

@@ -3,9 +3,11 @@ package trader_test
 import (
 	"strings"
 	"testing"
+	"time"
 
 	"hedgehog/exchange"
 	"hedgehog/strategy"
+	"hedgehog/strategy/trader"
 )
 
 // failSends fails all orders with an error until the book rests, and returns their number. No time passes, and cancellations succeed.
@@ -63,5 +65,39 @@ func TestFailedOrdersAreRetriedOnlyAfterADelay(t *testing.T) {
 				}
 			})
 		}
+	}
+}
+
+// In a crash, the limit on orders can keep an exit back many times. The usual pause would grow to 32 seconds.
+func TestExitIsRetriedAsSoonAsTheRateLimitHasRoom(t *testing.T) {
+	var delay time.Duration
+	b := driveManual(t, func(c *trader.LiveConfig) { c.OrderDelay = func() time.Duration { return delay } })
+	if err := b.ClosePosition(b.now, 0); err != nil {
+		t.Fatal(err)
+	}
+	delay = time.Hour
+	for range 6 {
+		b.failSends(exchange.ErrRateLimited)
+		b.wait(exchange.Minute)
+	}
+	for _, c := range []struct {
+		delay time.Duration
+		err   error
+		pause exchange.Micros
+	}{
+		{time.Hour, exchange.ErrRateLimited, 32 * second},
+		{3 * time.Second, exchange.ErrRateLimited, 3 * second},
+		{time.Millisecond, exchange.ErrRateLimited, second},
+		{0, exchange.ErrRateLimited, 32 * second}, // the client does not know when
+		{3 * time.Second, exchange.ErrUnavailable, 32 * second},
+	} {
+		delay = c.delay
+		if b.failSends(c.err) == 0 {
+			t.Fatalf("%+v: the former pause has not ended", c)
+		}
+		if b.wait(c.pause - 1); b.failSends(c.err) > 0 {
+			t.Fatalf("%+v: the sale is retried earlier", c)
+		}
+		b.wait(1)
 	}
 }
