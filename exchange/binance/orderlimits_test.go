@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -231,4 +232,24 @@ func TestBuyOrdersLeaveHalfOfTheLimitToSellOrders(t *testing.T) {
 			})
 		})
 	}
+}
+
+// In a crash, thousands of sales can miss their deadlines while they wait for the limit on orders.
+func TestOrderThatIsNotSentUsesNoWeight(t *testing.T) {
+	refused := errors.New("lease ends too soon")
+	configure := func(with *setup) {
+		with.client.Guard = func(context.Context, string, time.Time, time.Duration) error { return refused }
+	}
+	withSimulated(t, configure, func(ctx context.Context, t *testing.T, s *simulated) {
+		place := func() []exchange.LimitUsage {
+			if _, err := s.client.PlaceOrder(ctx, limitOrder("unsent")); !errors.Is(err, refused) {
+				t.Fatal(err)
+			}
+			return s.client.Stats().Limits
+		}
+		atMinute()
+		if first, second := place(), place(); len(first) == 0 || !slices.Equal(first, second) { // the first one reads the clock
+			t.Errorf("the usage has changed from %+v to %+v", first, second)
+		}
+	})
 }
