@@ -1,9 +1,12 @@
 package trader_test
 
 import (
+	"fmt"
 	"slices"
 	"testing"
+	"time"
 
+	"hedgehog/exchange"
 	"hedgehog/exchange/decimal"
 	"hedgehog/strategy"
 	"hedgehog/strategy/trader"
@@ -65,6 +68,40 @@ func TestRemainderHasATrailingStop(t *testing.T) {
 			}
 			if got != tt.want || got != "" && !state.RemainderHigh.IsZero() {
 				t.Errorf("exit %q and a high of %s left, want the exit %q", got, state.RemainderHigh, tt.want)
+			}
+		})
+	}
+}
+
+// Each sale leaves less than a step, and two such leftovers would reach the minimum.
+func TestLeftoversOfSimultaneousExitsAreSoldInOneOrder(t *testing.T) {
+	for name, exit := range map[string]func(*driver){
+		"stop": func(d *driver) {
+			d.set(trailing)
+			d.trade(2, "0.9")
+		},
+		"maximum age": func(d *driver) {
+			d.set(func(s *strategy.Settings) { s.MaxAge = strategy.Duration(time.Minute) })
+			d.wait(2 * exchange.Minute)
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			d := drive(t, func(in *strategy.Input) (plan []strategy.TargetOrder) {
+				for lot := 0; lot < 6 && len(in.Positions) == 0 && in.Price.Equal(amount("1.01")); lot++ {
+					plan = append(plan, strategy.TargetOrder{Lot: lot, Side: exchange.Buy, Price: amount("1"), Quantity: amount("29")})
+				}
+				return plan
+			})
+			d.trade(0, "1.01")
+			d.drain()
+			for id := range d.orders {
+				d.filled(id)
+			}
+			d.trade(1, "1")
+			d.setRules(func(s *exchange.Symbol) { s.Filters.StepSize = amount("10") })
+			exit(d)
+			if sold, _ := d.sellAll("0"); fmt.Sprint(sold) != "[20 20 20 20 20 20 50]" || !d.Remainder().Equal(amount("4")) {
+				t.Errorf("sold %v with %s left, want 20 of each lot, and then 50 of the 54 that are left", sold, d.Remainder())
 			}
 		})
 	}
