@@ -57,6 +57,7 @@ func newCore(cfg exchange.Config, m *market, log *slog.Logger) (*core, error) {
 		SampleClock:     c.sampleClock,
 		MayHaveExecuted: leavesOutcomeOpen,
 		Dials:           rate.NewLimiter(rate.Every(connectionEvery), connectionsAtOnce),
+		RedialEvery:     10 * time.Second,
 		Restriction:     func() (time.Duration, error) { return c.limits.restriction() },
 		Banned:          func() bool { return c.limits.banned() },
 	}, log)

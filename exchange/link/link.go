@@ -26,6 +26,8 @@ type Protocol struct {
 	MayHaveExecuted func(error) bool
 	// Dials limits the rate of new websockets.
 	Dials *rate.Limiter
+	// RedialEvery is the average pause between a stream's attempts to connect during a long outage.
+	RedialEvery time.Duration
 	// Restriction returns an error while the exchange must not be contacted, and for how long. It is optional.
 	Restriction func() (time.Duration, error)
 	// Banned reports whether only exits and stops are sent; see exchange.Config.SharedBans. It is optional.

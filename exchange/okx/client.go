@@ -16,6 +16,10 @@ import (
 	"hedgehog/exchange/okx/wire"
 )
 
+// redialEvery is short, since only a stream or a query confirms a cancellation. After an outage, the order streams must be back
+// before a trader stops waiting for its queries.
+const redialEvery = 5 * time.Second
+
 var _ exchange.Client = (*Client)(nil)
 
 // Client implements exchange.Client with the REST and websocket APIs of OKX. It is safe for concurrent use.
@@ -65,6 +69,7 @@ func New(cfg exchange.Config, log *slog.Logger) (*Client, error) {
 		SampleClock:     c.sampleClock,
 		MayHaveExecuted: leavesOutcomeOpen,
 		Dials:           rate.NewLimiter(1, 3), // the exchange allows three a second for each address
+		RedialEvery:     redialEvery,
 	}, log)
 	c.trades = link.NewTradeStreams(c.link, c.tradeProtocol())
 	return c, nil

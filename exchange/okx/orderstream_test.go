@@ -2,12 +2,15 @@ package okx_test
 
 import (
 	"context"
+	"errors"
+	"net"
 	"net/http"
 	"net/http/httptest"
 	"strings"
 	"sync"
 	"sync/atomic"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"hedgehog/exchange"
@@ -71,4 +74,28 @@ func TestUpdatesOfOrdersDoNotWaitForTheChannelOfAlgoOrders(t *testing.T) {
 	}
 	available.Store(true)
 	want(t, next(), nil, "<nil>")
+}
+
+// After an outage, a trader that cannot read its orders acts ten seconds after its first price. Only the streams can then confirm
+// that a stop is cancelled.
+func TestOrderStreamsTryToConnectEveryFiveSeconds(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var dials atomic.Int32
+		c := new(canned).client(t, func(c *exchange.Config) {
+			c.Jitter = 0
+			c.Dial = func(context.Context, string, string) (net.Conn, error) {
+				dials.Add(1)
+				return nil, errors.New("network is unreachable")
+			}
+		})
+		var streaming sync.WaitGroup
+		t.Cleanup(streaming.Wait)
+		streaming.Go(func() { _ = c.StreamOrders(t.Context(), make(updates)) }) // it ends with the test
+		time.Sleep(time.Minute)
+		dials.Store(0)
+		time.Sleep(time.Minute)
+		if got := dials.Load(); got != 24 {
+			t.Errorf("%d attempts in a minute, want 12 for each of the two channels", got)
+		}
+	})
 }
