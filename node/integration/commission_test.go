@@ -40,10 +40,11 @@ func TestEveryNodeKnowsTheCommissionsOfTradedSymbols(t *testing.T) {
 }
 
 func TestFirstStartJudgesExitsByTheAccountsFees(t *testing.T) {
-	const trading = `"strategy":"trend","status":"on","budget":"100","take_profit":"%s"}}`
+	const trading = `"status":"on","budget":"100","take_profit":"%s"}}`
 	starts := map[string]string{
-		"PATCH /symbols/XRPUSDT":  `{"book":"trend","trading":{`,
-		"POST /baskets/top/start": `{"top":1,"hold":1,"trading":{`,
+		"PATCH /symbols/XRPUSDT":  `{"book":"trend","trading":{"strategy":"trend",`,
+		"POST /baskets/top/start": `{"top":1,"hold":1,"trading":{"strategy":"trend",`,
+		"POST /baskets/mix/start": `{"weights":{"XRPUSDT":"1"},"trading":{`,
 	}
 	for _, c := range []struct{ commission, roundTrip, tooLow, enough string }{
 		{"0.0035", "0.7%", "0.005", "0.008"},

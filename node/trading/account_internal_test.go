@@ -18,7 +18,7 @@ func (delisting) OpenOrders(_ context.Context, symbol string) ([]exchange.Order,
 }
 
 func TestADelistedSymbolStoppedTheComparisonOfAllOrders(t *testing.T) {
-	a := newAccountCache(newNode())
+	a := newAccountCache(newNode(), new(Fees))
 	a.node.Client = delisting{}
 	orders, err := a.fetchOpenOrders(t.Context(), []string{"B", "A", "C"})
 	if err != nil || len(orders["B"]) != 1 || len(orders["C"]) != 1 {

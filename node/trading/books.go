@@ -61,7 +61,8 @@ type view struct {
 // NewBooks returns Books without traders. Settings.Run and Fees.Refresh have to run while books are traded,
 // and Requests must be closed afterwards.
 func NewBooks(n *Node) *Books {
-	return &Books{Account: newAccountCache(n), Fees: newFees(n), Settings: newSettingsFeed(n), node: n, views: make(map[string]*view),
+	fees := newFees(n)
+	return &Books{Account: newAccountCache(n, fees), Fees: fees, Settings: newSettingsFeed(n), node: n, views: make(map[string]*view),
 		Steps:       NewStepQueue(exchange.Micros(n.SlowStep.Microseconds())),
 		Requests:    NewRequests(),
 		firstPrices: firstPrices{wanted: make(chan struct{}, 1)},
