@@ -68,7 +68,9 @@ func (l *Link) Stream(ctx context.Context, f Feed, log *slog.Logger) error {
 // or the exchange rejects the symbol or the API key. It returns that error.
 func (l *Link) retry(ctx context.Context, log *slog.Logger, connect func(context.Context) error) error {
 	pause := backoff.NewExponentialBackOff()
-	pause.InitialInterval, pause.Multiplier, pause.MaxInterval = 100*time.Millisecond, 2, l.protocol.RedialEvery
+	pause.InitialInterval = 100 * time.Millisecond
+	pause.Multiplier = 2
+	pause.MaxInterval = l.protocol.RedialEvery
 	pause.RandomizationFactor = l.cfg.Jitter
 	for {
 		start := time.Now()

@@ -95,7 +95,8 @@ func TestExitIsRetriedAsSoonAsTheRateLimitHasRoom(t *testing.T) {
 		if b.failSends(c.err) == 0 {
 			t.Fatalf("%+v: the former pause has not ended", c)
 		}
-		if b.wait(c.pause - 1); b.failSends(c.err) > 0 {
+		b.wait(c.pause - 1)
+		if b.failSends(c.err) > 0 {
 			t.Fatalf("%+v: the sale is retried earlier", c)
 		}
 		b.wait(1)
