@@ -98,7 +98,10 @@ func (r *farRun) startThree(rateLimited *atomic.Bool) (kill func()) {
 	c.waitForNodes(len(lines))
 	r.testNode = c.nodes["n1"]
 	return func() {
-		owner := c.owners()[r.symbols[0]]
+		owner := waitFor(r.t, "an owner", func() (string, bool) { // the node that is asked may not have applied the start yet
+			name := c.owners()[r.symbols[0]]
+			return name, name != ""
+		})
 		synctest.Wait()
 		lines[owner].killed.Store(true)
 		crash(owner)
