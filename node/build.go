@@ -199,7 +199,7 @@ func (n *Node) partsConfig(traits exchange.Traits, writes *health.Writes, exchan
 	return parts.Config{
 		Exchange: n.config.Exchange, KeepsIDs: n.exchange.KeepsTradeIDs, Traits: traits, MayTrade: n.mayTrade(), Paper: n.exchange.Paper,
 		MaxBackfill: n.config.MaxBackfill, WatermarkAge: n.env.WatermarkAge, Jitter: n.env.Jitter, Now: n.env.Now,
-		ExchangeTime: exchangeTime, Generated: n.exchange.Generated,
+		ExchangeTime: exchangeTime, Generated: n.exchange.Generated, AwaitTurn: n.env.AwaitTurn,
 		Store: func(s collector.Store) collector.Store { return writes.Watch(n.env.Store(s)) },
 	}
 }

@@ -53,8 +53,9 @@ type Environment struct {
 	// then compete for rate limits, so the simulation delays them to get a repeatable order.
 	StaggerStep func(place int)
 	// AwaitTurn, unless it is nil, is called before a book gets the outcome of its call with that number. Calls can end at the
-	// same instant, such as orders that a rate limit refuses, so the simulation blocks them to get a repeatable order.
-	AwaitTurn func(book string, call int)
+	// same instant, such as orders that a rate limit refuses, so the simulation blocks them to get a repeatable order. The start of a
+	// trader or of a symbol's stream has the number 0.
+	AwaitTurn func(name string, call int)
 }
 
 // DefaultEnvironment returns the environment with the system's clock, network and disk.

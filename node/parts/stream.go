@@ -39,7 +39,13 @@ func (r *Runner) streamPart(symbol string) *part {
 	v.price.Reset()
 	v.streamer.Store(s)
 	v.arrivals.Store(arrivals)
-	return &part{name: partStream, run: s.Run, release: func() {
+	run := func(ctx context.Context) error {
+		if r.config.AwaitTurn != nil { // the last stream of a connection can end at the same instant
+			r.config.AwaitTurn(symbol, 0)
+		}
+		return s.Run(ctx)
+	}
+	return &part{name: partStream, run: run, release: func() {
 		v.streamer.Store(nil)
 		v.arrivals.Store(nil)
 		v.price.Reset()
