@@ -2,6 +2,7 @@ package simulation_test
 
 import (
 	"bytes"
+	"cmp"
 	"fmt"
 	"io"
 	"net/http"
@@ -49,8 +50,14 @@ type overreach struct {
 func (a *futuresAccount) blind(d time.Duration) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	a.blindSpans = append(a.blindSpans, blindSpan{from: a.w.now(), to: a.w.now() + d})
+	a.addBlindSpan(blindSpan{from: a.w.now(), to: a.w.now() + d})
 	a.blindUntil = max(a.blindUntil, a.w.now()+d)
+}
+
+// addBlindSpan keeps the spans in the order of their starts.
+func (a *futuresAccount) addBlindSpan(s blindSpan) {
+	at, _ := slices.BinarySearchFunc(a.blindSpans, s, func(x, y blindSpan) int { return cmp.Compare(x.from, y.from) })
+	a.blindSpans = slices.Insert(a.blindSpans, at, s)
 }
 
 // The requests for fills, for the list of symbols, and about a stop, at Binance and at OKX.
@@ -105,9 +112,9 @@ func (a *futuresAccount) follow(node string, r *http.Request, o sentOrder) (done
 		if answered && took <= slowRequest && !lags {
 			return
 		}
-		a.blindSpans = append(a.blindSpans, s)
+		a.addBlindSpan(s)
 		if stopPath.MatchString(r.URL.Path) {
-			a.blindSpans = append(a.blindSpans, blindSpan{s.symbol, began, a.w.now() + recancelBound, false})
+			a.addBlindSpan(blindSpan{s.symbol, began, a.w.now() + recancelBound, false})
 		}
 	}
 }
@@ -127,9 +134,7 @@ func (a *futuresAccount) raced(o *overreach) bool {
 
 // spansOf returns the blind spans of a symbol, by their start.
 func (a *futuresAccount) spansOf(symbol string) []blindSpan {
-	spans := slices.DeleteFunc(slices.Clone(a.blindSpans), func(s blindSpan) bool { return s.symbol != "" && s.symbol != symbol })
-	slices.SortFunc(spans, func(a, b blindSpan) int { return int(a.from - b.from) })
-	return spans
+	return slices.DeleteFunc(slices.Clone(a.blindSpans), func(s blindSpan) bool { return s.symbol != "" && s.symbol != symbol })
 }
 
 // calmUntil returns the end of the first period of length d after a time in which a symbol has no blind span.

@@ -112,7 +112,7 @@ func (a *futuresAccount) checkStopFirst(c *contracts, id trader.OrderID, e *sim.
 
 // sighted returns how much of a period was outside of all blind spans of a symbol.
 func (a *futuresAccount) sighted(symbol string, from, to time.Duration) (sum time.Duration) {
-	for _, s := range slices.SortedFunc(slices.Values(a.blindSpans), func(a, b blindSpan) int { return int(a.from - b.from) }) {
+	for _, s := range a.blindSpans {
 		if s.symbol == "" || s.symbol == symbol {
 			sum, from = sum+max(0, min(s.from, to)-from), max(from, s.to)
 		}
