@@ -4,6 +4,8 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
+	"os"
+	"path/filepath"
 	"regexp"
 	"strconv"
 	"strings"
@@ -67,7 +69,13 @@ func TestCommandsShowTheRiskOfDCAOnAPerpetual(t *testing.T) {
 		}
 	}
 
-	await("basket start waiting --strategy trend --budget 1000 --symbols BNB.P", "BNBUSDT.P")
+	// A basket with a position cannot change its strategy, so this one must never buy.
+	never := filepath.Join(t.TempDir(), "never.star")
+	if err := os.WriteFile(never, []byte("timeframe = \"15m\"\nwarmup = 2\nentry = close < 0\nexit = False\n"), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	programtest.MustRun(t, "strategy", "add", never)
+	await("basket start waiting --strategy never --budget 1000 --symbols BNB.P", "BNBUSDT.P")
 	for _, line := range []string{
 		start + "--leverage 3",
 		"trade start ETHUSDT.P --budget 5000", // it has the settings of a dca
