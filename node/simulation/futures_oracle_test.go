@@ -69,7 +69,8 @@ type futuresAccount struct {
 	mu          sync.Mutex // guards the following fields
 	symbols     map[string]*contracts
 	late        map[string]bool          // client ids of orders that the exchange accepts late
-	sent        map[string]time.Duration // by client id; for a stop that is late, when the exchange has accepted it
+	sent        map[string]time.Duration // by client id
+	accepted    map[string]time.Duration // of resting exits, by client id
 	attached    map[string]string        // the client ids of attached stops, by those of their entries
 	withdrawn   []string                 // client ids of the orders that the user has asked a node to cancel
 	blindSpans  []blindSpan
@@ -79,7 +80,7 @@ type futuresAccount struct {
 
 func newFuturesAccount(w *world) *futuresAccount {
 	a := &futuresAccount{w: w, symbols: make(map[string]*contracts), late: make(map[string]bool), sent: make(map[string]time.Duration)}
-	a.attached = make(map[string]string)
+	a.attached, a.accepted = make(map[string]string), make(map[string]time.Duration)
 	for _, symbol := range w.symbols {
 		a.symbols[symbol] = &contracts{open: make(map[string]bool), exits: make(map[string]exitFill),
 			entries: make(map[positionID]entryState), informed: make(map[string]time.Duration)}
@@ -147,7 +148,7 @@ func (a *futuresAccount) record(e sim.JournalEntry) {
 	case e.Event == sim.JournalOrder && ours:
 		a.expect(exitReduces, false, e.ReduceOnly, &e)
 		if rests(&e) {
-			a.sent[e.ClientOrderID] = now
+			a.accepted[e.ClientOrderID] = now
 		}
 	case e.Event == sim.JournalFill && entry:
 		c.own += reduced(by, c.size-c.own)      // it first closes an opposite position of the user
@@ -225,7 +226,7 @@ func (a *futuresAccount) checkOwn(e *sim.JournalEntry, c *contracts, quantity fl
 		}
 	}
 	if resting {
-		o.rival = max(o.rival, o.sent)
+		o.rival = max(o.rival, a.accepted[e.ClientOrderID])
 	}
 	a.overreaches = append(a.overreaches, o)
 }
