@@ -193,3 +193,18 @@ func TestAdditionsAgreeWithTheJournalAndTheWalletAfterFaults(t *testing.T) {
 		t.Error("want some of each")
 	}
 }
+
+func TestForgottenOrdersLeaveNothingUnsettledAfterFaults(t *testing.T) {
+	forgotten := 0
+	for seed := *first | 1; seed < *first+uint64(*seeds+2)/3; seed += 2 { // these have netting
+		w := additionsScenario(t, seed)
+		w.forgetful = true
+		if err := w.run(300*second, 14*exchange.Minute); err != nil {
+			t.Fatalf("seed %d: %v\n%s", seed, err, strings.Join(w.trace[max(0, len(w.trace)-*lines):], "\n"))
+		}
+		forgotten += w.forgotten
+	}
+	if *seeds >= 60 && forgotten == 0 {
+		t.Error("want queries of forgotten orders")
+	}
+}

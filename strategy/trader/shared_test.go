@@ -1,9 +1,11 @@
 package trader_test
 
 import (
+	"math/rand/v2"
 	"testing"
 
 	"hedgehog/exchange"
+	"hedgehog/exchange/decimal"
 	"hedgehog/strategy"
 	"hedgehog/strategy/trader"
 )
@@ -199,6 +201,33 @@ func TestLateAdditionThatClosesTheUsersPositionHoldsOnlyTheRest(t *testing.T) {
 		profit := p.Profit().Add(p.Invested()).Add(p.Held.Mul(amount("0.95"))).Sub(p.Notional).Round(8)
 		if !p.Held.Equal(amount("405.2")) || !p.Added.IsZero() || !profit.Equal(amount("-20")) {
 			t.Errorf("%s: holds %s beside %s of the user, with a profit of %s; want 405.2, 0 and -20", name, p.Held, p.Added, profit)
+		}
+	}
+}
+
+func TestLateAdditionHoldsTheRestOfAnyOppositePosition(t *testing.T) {
+	for seed := range uint64(60) {
+		random, short := rand.New(rand.NewPCG(seed, 0)), seed%2 == 1
+		terms, d := strategy.Terms{Short: short}, driveAveraging(t, short, sharing)
+		price := amount("1").Sub(terms.Signed(amount("0.05")))
+		d.trade(2, price.String())
+		d.drain()
+		d.now += second
+		added := d.orders[additionID].Quantity
+		opposite, closedAt := decimal.New(1+random.Int64N(400), 0), decimal.New(950+random.Int64N(100), -3)
+		closed := d.userFill(2, terms.Signed(amount("-500")).String(), closedAt.String())
+		reversed := d.userFill(3, terms.Signed(opposite.Neg()).String(), closedAt.String())
+		d.executes(additionID, price.String())
+		d.readsBills(closed, reversed)
+		held := added.Sub(opposite)
+		if random.IntN(2) == 0 {
+			d.now += 2 * exchange.Minute
+		} else {
+			d.Bills.PositionRead(d.now, d.now, terms.Signed(held))
+		}
+		d.readsBills()
+		if p := d.Position(0); !p.Held.Equal(held) || !p.Added.IsZero() {
+			t.Errorf("seed %d: holds %s beside %s of the user, want %s alone", seed, p.Held, p.Added, held)
 		}
 	}
 }
