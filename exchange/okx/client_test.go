@@ -7,6 +7,7 @@ import (
 	"net/http"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -133,6 +134,32 @@ func TestTradesFromDoesNotChaseABusyMarket(t *testing.T) {
 	trades, err := newClient(t, m.config).TradesFrom(t.Context(), m.symbol.Name, 1, 1000)
 	if err != nil || len(trades) == 0 || len(trades) > 10 {
 		t.Errorf("%d trades, %v, want the first few", len(trades), err)
+	}
+}
+
+// tradePages counts the requests for trades.
+type tradePages struct{ atomic.Int32 }
+
+func (p *tradePages) RoundTrip(r *http.Request) (*http.Response, error) {
+	if strings.HasSuffix(r.URL.Path, "/history-trades") {
+		p.Add(1)
+	}
+	return http.DefaultTransport.RoundTrip(r)
+}
+
+func TestSmallShareOfTheLimitIsNotSpentOnPagesBeyondTheNewestTrade(t *testing.T) {
+	for nodes, requests := range map[int]string{1: "5", 5: "3"} { // the last request finds nothing new
+		m, pages := serve(t), new(tradePages)
+		m.config.Transport = pages
+		c, err := okx.New(m.config, quiet) // with the real limits
+		must(t, err)
+		t.Cleanup(c.Close)
+		c.ShareLimits(nodes, nodes)
+		for range 150 {
+			m.trade("0.5", "1")
+		}
+		trades, err := c.TradesFrom(t.Context(), m.symbol.Name, 1, 1000)
+		want(t, []any{len(trades), pages.Load()}, err, "[150 "+requests+"]")
 	}
 }
 

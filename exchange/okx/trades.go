@@ -50,12 +50,13 @@ func (c *Client) latestTrades(ctx context.Context, symbol string, limit int) ([]
 }
 
 // tradesFrom reads pages until one is empty, or two in a row are short. One short page can be due to a gap in the ids, and in a busy
-// market none is ever empty. The more full pages it has read, the more it requests at once.
+// market none is ever empty. The more full pages it has read, the more it requests at once, but none that would wait for the rate limit:
+// it may lie beyond the newest trade.
 func (c *Client) tradesFrom(ctx context.Context, symbol string, next int64, limit int) ([]exchange.TradeEvent, error) {
 	var trades []exchange.TradeEvent
 	for short := 0; short < 2 && len(trades) < limit && next < math.MaxInt64-int64(limit)-pageSize; {
-		ends := []int64{next + pageSize}
-		for short == 0 && len(ends)*pageSize < min(3*len(trades), limit-len(trades)) {
+		ends, room := []int64{next + pageSize}, c.limits.room(getTrades, lowPriorityPercent)
+		for short == 0 && len(ends)*pageSize < min(3*len(trades), limit-len(trades), room*pageSize) {
 			ends = append(ends, ends[len(ends)-1]+pageSize)
 		}
 		pages, errs := exchange.Parallel(ends, func(end int64) ([]exchange.TradeEvent, error) { return c.tradesBefore(ctx, symbol, end) })
