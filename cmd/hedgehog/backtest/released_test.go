@@ -123,8 +123,11 @@ func checkStartsAnew(t *testing.T, line string, study backtest.Outcome) {
 	}
 }
 
-// walletDir is a second data directory in the recordings since release 0.12. Its study has a wallet, and a script that starts late.
+// walletDir is a second data directory in the recordings since release 0.12. Its study has a wallet, and a script with a warm-up.
 const walletDir = "wallet"
+
+// withLateStarts are the releases in which that script has started late. Since 0.16, a search begins after the warm-up.
+var withLateStarts = []string{"c3776e9", "c316af0", "b812b6f", "39122b1"}
 
 func searchWithWallet(t *testing.T, dir string, flags ...string) programtest.Result {
 	t.Helper()
@@ -158,8 +161,12 @@ func checkWalletSearch(t *testing.T, release, dir string) {
 	var was, shown backtest.Outcome
 	commandtest.MustDecode(t, string(text), &was)
 	commandtest.MustDecode(t, programtest.MustRun(t, "optimize", "show", was.Study, "--data-dir", dir, "--json"), &shown)
-	if got, want := trialsOf(t, shown), trialsOf(t, was); got != want || !strings.Contains(got, `"late_start"`) {
-		t.Errorf("shown\n%s\nwant late starts, and what the release printed\n%s", got, want)
+	trials := trialsOf(t, shown)
+	if want := trialsOf(t, was); trials != want {
+		t.Errorf("shown\n%s\nthe release printed\n%s", trials, want)
+	}
+	if want := slices.Contains(withLateStarts, release); strings.Contains(trials, `"late_start"`) != want {
+		t.Errorf("shown\n%s\nwant late starts: %t", trials, want)
 	}
 	if shown.Wallet.String() != "500" {
 		t.Errorf("wallet %s, want 500", shown.Wallet)

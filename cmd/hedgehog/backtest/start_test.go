@@ -77,8 +77,7 @@ func TestASearchHadNoOrdersOutOfSample(t *testing.T) {
 
 var releasedBinary = flag.String("released-binary", "", "take the orders of TestOrdersAreThoseOfTheRelease from the program at `PATH`; use it with -update")
 
-// The rules are given, and there is no history. The golden file has the orders of release 0.15. That has reduced a budget
-// by its losses only with --reinvest, so the strategies that lose have this flag, and a wallet that cuts no order.
+// The rules are given, and there is no history. The golden file has the orders of release 0.16.
 func TestOrdersAreThoseOfTheRelease(t *testing.T) {
 	dir := t.TempDir()
 	write := func(name, content string) string {
@@ -114,19 +113,21 @@ func TestOrdersAreThoseOfTheRelease(t *testing.T) {
 		"    if m.held:\n        return sell() if m.close[close] < max(low, m.entry * (1 - stop)) else None\n"+
 		"    if m.close[close] > high:\n        return buy(spend = m.budget * size)\n")
 
-	const loses = " --reinvest --wallet 100000"
+	write("signals.csv", "time,symbol,action,min_profit\n2024-01-01 01:00,ABC,enter_long,\n2024-01-01 03:00,ABC,exit_long,1%\n"+
+		"2024-01-01 06:00,ABC,exit_long,\n2024-01-01 09:00,ABC,enter_long,\n2024-01-01 15:00,ABC,enter_long,\n")
+
 	var got strings.Builder
 	for _, strategy := range []string{
-		"naive", "grid --set width=0.03", "dca --set deviation=0.004 --set profit_target=0.003", "trend --set minutes=1" + loses,
+		"naive", "grid --set width=0.03", "dca --set deviation=0.004 --set profit_target=0.003", "trend --set minutes=1",
 		"trend --set minutes=5 --stop-loss 0.5%", "reversion --set minutes=1",
-		"average.star" + loses, "breakout.star" + loses, "names.star" + loses,
+		"average.star", "breakout.star", "names.star",
 		"dca",
 		"dca --set deviation=0.4% --set profit_target=0.5% --set trail=0.1% --set first_scale=0.5",
 		"dca --set deviation=0.3% --set safety_orders=8 --set step_scale=1.1 --set volume_scale=1.2 --set profit_target=0.3%",
 		"dca --set deviation=0.4% --set profit_target=0.3% --set rsi_below=35 --set rsi_period=7 --set rsi_minutes=1",
-		"dca --set deviation=0.2% --set safety_orders=2 --set profit_target=0.3% --stop-loss 1%" + loses,
+		"dca --set deviation=0.2% --set safety_orders=2 --set profit_target=0.3% --stop-loss 1%",
 		"dca --set deviation=0.4% --take-profit 0.5%",
-		"dca --set deviation=0.2% --trailing-stop 0.8%" + loses,
+		"dca --set deviation=0.2% --trailing-stop 0.8%",
 		"dca --set deviation=0.4% --set profit_target=0.3% --leverage 3",
 		"dca-short --set deviation=0.4% --set profit_target=0.3% --leverage 3",
 		"dca-short --set deviation=0.4% --set profit_target=0.5% --set trail=0.1% --leverage 3",
@@ -134,7 +135,17 @@ func TestOrdersAreThoseOfTheRelease(t *testing.T) {
 		"grid --set lower=490000 --set upper=520000 --set buy_above=true --stop-price 485000",
 		"grid --set lower=480000 --set upper=520000 --set levels=20 --set spacing=geometric --take-profit-price 515000",
 		"grid --set lower=470000 --set upper=490000 --set trail_up=true",
-		"grid --set width=0.03 --stop-loss 1%" + loses,
+		"grid --set width=0.03 --stop-loss 1%",
+		"trend --set minutes=1 --reinvest --wallet 100000",
+		"dca --set deviation=0.4% --set profit_target=0.3% --pause 30m",
+		"dca --set deviation=0.4% --set profit_target=0.3% --signals signals.csv",
+		"dca --set deviation=0.4% --set profit_target=2% --own 0.005@495000",
+		"dca --set deviation=0.4% --set profit_target=0.3% --own 0.005@510000",
+		"grid --set lower=480000 --set upper=520000 --own 0.006@400000",
+		"grid --set lower=480000 --set upper=520000 --own 0.006@600000",
+		"grid --set width=0.01 --set levels=4 --stop-price 2%",
+		"grid-long --set lower=480000 --set upper=520000 --stop-price 3% --leverage 3",
+		"grid-short --set lower=480000 --set upper=520000 --stop-price 3% --leverage 3",
 	} {
 		symbol := "ABCUSDT"
 		if strings.Contains(strategy, "--leverage") {
@@ -145,11 +156,13 @@ func TestOrdersAreThoseOfTheRelease(t *testing.T) {
 			orders := filepath.Join(dir, "orders.txt")
 			args := []string{"backtest", symbol, "--file", file, "--exchange-info", rules, "--orders", orders, "--budget", "10000", "--strategy"}
 			words := strings.Fields(strategy)
-			if strings.HasSuffix(words[0], ".star") {
-				words[0] = filepath.Join(dir, words[0])
+			for i, word := range words {
+				if strings.HasSuffix(word, ".star") || strings.HasSuffix(word, ".csv") {
+					words[i] = filepath.Join(dir, word)
+				}
 			}
 			args = append(args, words...)
-			if stored := storedExits[strings.TrimSuffix(strategy, loses)]; stored != "" && *releasedBinary == "" {
+			if stored := storedExits[strategy]; stored != "" {
 				data := t.TempDir()
 				change := replicated.SettingsChange{Symbols: []string{symbol}, Book: words[0], Trading: []byte(stored)}
 				applyTo(t, data, replicated.Command{Seed: []string{symbol}}, replicated.Command{Settings: &change})
@@ -169,7 +182,7 @@ func TestOrdersAreThoseOfTheRelease(t *testing.T) {
 			fmt.Fprintf(&got, "%s, %s: %d orders, SHA-256 %.8x\n", strategy, filepath.Base(file), strings.Count(string(text), "\n"), sha256.Sum256(text))
 		}
 	}
-	commandtest.CheckGolden(t, "released/39122b1-orders", got.String())
+	commandtest.CheckGolden(t, "released/25d8b00-orders", got.String())
 }
 
 // storedExits has the exits that only a stored book can have, by the flags that repeat them.
