@@ -7,9 +7,30 @@ import (
 	"hedgehog/strategy"
 )
 
-// releasedAccounts are the nodes with dca and grid in the recordings since release 0.15. The expected orders follow from the
+// releasedAccounts are the nodes with dca, grids and baskets in the recordings since release 0.16. The expected orders follow from the
 // settings, by the rules of the manual.
 var releasedAccounts = []releasedAccount{
+	{
+		dir: "real-money", money: strategy.RealMoney, limits: wideLimits,
+		books: []releasedBook{
+			trailingDeal, dealBeforeItsTrail, gridWithStopPrice, gridWithStopInPercent,
+			dealWithAddedFunds, finishingDealWithSafetyOrder, signalledDeal, basketAfterStop, stoppedScript,
+		},
+	},
+	{
+		dir: "own-coins", money: strategy.Simulated, limits: wideLimits,
+		books: []releasedBook{ownDealAtAGain, ownDealAtALoss, ownGridAtAGain, ownGridAtALoss},
+	},
+	{
+		dir: "daily-loss", money: strategy.Simulated, limits: `{"budget":"20000","daily_loss":"50"}`,
+		books: []releasedBook{dealsThatLose, dealBesideLosses},
+	},
+	feesInBNB,
+	{dir: "okx-books", money: strategy.Simulated, books: []releasedBook{shortDealWithAddition, longGrid}},
+}
+
+// accountsOf015 are those of release 0.15. Later releases refuse some of their settings, or give them another meaning.
+var accountsOf015 = []releasedAccount{
 	{
 		dir: "real-money", money: strategy.RealMoney,
 		books: []releasedBook{
@@ -19,13 +40,23 @@ var releasedAccounts = []releasedAccount{
 			dealAfterLoss("NEARUSDT", `,"reinvest":true`, 244.5/3, (244.5+1.63)/3),
 		},
 	},
-	{dir: "fees-in-bnb", money: strategy.Simulated, hasLimits: true, paysInBNB: true, books: []releasedBook{dealAfterWin}},
+	feesInBNB,
 	// The simulation of Binance's futures forgets at a restart that a position's margin is isolated.
 	{dir: "okx-short", money: strategy.Simulated, books: []releasedBook{shortDealWithAddition}},
 }
 
+var feesInBNB = releasedAccount{
+	dir: "fees-in-bnb", money: strategy.Simulated, limits: wideLimits, paysInBNB: true, books: []releasedBook{dealAfterWin},
+}
+
+// wideLimits are limits that no account reaches.
+const wideLimits = `{"budget":"20000","daily_loss":"300"}`
+
 // evenPlan has the parameters of a deal with three purchases for the same amount, 2 % apart.
 const evenPlan = `"safety_orders":"2","deviation":"0.02","step_scale":"1","volume_scale":"1"`
+
+// evenSettings are those of dealAt.
+const evenSettings = `{"strategy":"dca","budget":"300","params":{` + evenPlan + `}}`
 
 // evenDeal is a deal of evenPlan on spot.
 type evenDeal struct {
@@ -113,13 +144,18 @@ var dealBeforeItsTrail = releasedBook{
 	},
 }
 
-// Finishing has cancelled its last safety order, which must not return.
+// setStatus returns the request that gives a symbol's book a status.
+func setStatus(symbol string, status strategy.Status) string {
+	return fmt.Sprintf(`PATCH /symbols/%s {"trading":{"status":%q}}`, symbol, status)
+}
+
+// In 0.15, finishing has cancelled its last safety order, which must not return.
 var finishingDeal = releasedBook{
-	symbol: "DOTUSDT", settings: `{"strategy":"dca","budget":"300","params":{` + evenPlan + `}}`,
+	symbol: "DOTUSDT", settings: evenSettings,
 	recorded: []bookStage{
 		dealAt(1).begins(),
 		dealAt(1).dips(),
-		{price: 0.97, finish: true, status: strategy.Shutdown, open: []plainOrder{dealAt(1).sale(2)}},
+		{request: setStatus("DOTUSDT", strategy.Shutdown), price: 0.97, status: strategy.Shutdown, open: []plainOrder{dealAt(1).sale(2)}},
 	},
 	continued: []bookStage{
 		{price: 0.95, status: strategy.Shutdown, open: []plainOrder{dealAt(1).sale(2)}},
@@ -172,7 +208,7 @@ func dealAfterLoss(symbol, moreSettings string, second, third float64) releasedB
 }
 
 var dealAfterWin = releasedBook{
-	symbol: "XRPUSDT", settings: `{"strategy":"dca","budget":"300","params":{` + evenPlan + `}}`,
+	symbol: "XRPUSDT", settings: evenSettings,
 	recorded:  []bookStage{dealAt(1).begins(), dealAt(1.02).begins(dealAt(1).sale(1)), dealAt(1.02).dips()},
 	continued: []bookStage{dealAt(1.03).begins(dealAt(1.02).sale(2))},
 }
@@ -250,5 +286,46 @@ var shortDealWithAddition = releasedBook{
 	continued: []bookStage{
 		{price: 1.041, fills: []plainOrder{sellAt(1.041, 200/1.041)}, open: shortOrders(1, 1.021, 1.041)},
 		{price: 1, fills: []plainOrder{shortOrders(1, 1.021, 1.041)[0], sellAt(1, 200)}, open: shortOrders(1)},
+	},
+}
+
+// Its range has followed a rise from 1 to 1.06. Its stop price has stayed 5 % below the first range.
+var gridWithStopInPercent = releasedBook{
+	symbol:   "ALGOUSDT",
+	settings: `{"strategy":"grid","budget":"300","stop_price":"5%","params":{"levels":"3","width":"0.05"}}`,
+	stored:   `{"strategy":"grid","budget":"300","stop_price":"0.9025","params":{"levels":"3","width":"0.05"}}`,
+	recorded: []bookStage{
+		{price: 1, open: []plainOrder{buyFor(0.9833, 100), buyFor(0.95, 100)}},
+		{price: 1.06, open: []plainOrder{buyFor(1.0423, 100), buyFor(1.007, 100)}},
+		{price: 1.04, fills: []plainOrder{buyFor(1.0423, 100)}, open: append(lotOrders(1.0423, 1.0777, 0.9025), buyFor(1.007, 100))},
+	},
+	continued: []bookStage{
+		{
+			price: 0.92, fills: []plainOrder{buyFor(1.007, 100)},
+			open: slices.Concat(lotOrders(1.0423, 1.0777, 0.9025), lotOrders(1.007, 1.0423, 0.9025)),
+		},
+		{price: 0.9, status: strategy.Off, fills: []plainOrder{sellAt(0.9, 100/1.0423), sellAt(0.9, 100/1.007)}},
+	},
+}
+
+// longLot is the quantity of a lot of longGrid, by the manual's formula.
+const longLot = 0.98 * 400 / (4*0.9/2 + 0.05 + 0.1 + 0.15)
+
+// longOrders returns the open orders of longGrid: the sale of its lowest lot, and the stop of all.
+func longOrders(sale, lots float64) []plainOrder {
+	return []plainOrder{sellAt(sale, longLot), stopAt(0.85, lots*longLot)}
+}
+
+var longGrid = releasedBook{
+	symbol: "XRP-USDT.P", settings: `{"strategy":"grid-long","budget":"400","leverage":2,"stop_price":"0.85","params":{` + fourLevels + `}}`,
+	recorded: []bookStage{
+		{price: 0.99, fills: []plainOrder{{"buy", 0.99, 2 * longLot}}, open: longOrders(1.05, 2)},
+		{price: 0.949, fills: []plainOrder{{"buy", 0.949, longLot}}, open: longOrders(1, 3)},
+	},
+	continued: []bookStage{
+		{price: 1.001, fills: []plainOrder{sellAt(1, longLot)}, open: longOrders(1.05, 2)},
+		{price: 0.949, fills: []plainOrder{{"buy", 0.949, longLot}}, open: longOrders(1, 3)},
+		{price: 0.84, status: strategy.Shutdown, fills: []plainOrder{sellAt(0.84, 3*longLot)}},
+		{price: 0.99, status: strategy.Off},
 	},
 }

@@ -6,6 +6,7 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 	"testing/synctest"
@@ -43,6 +44,9 @@ func TestReleasedCopiesGoOn(t *testing.T) {
 				synctest.Test(t, func(t *testing.T) {
 					time.Sleep(time.Until(last.Time().Add(time.Hour)))
 					loseDatabase(t, dir)
+					if source == "backup" && isAfter015(t, name) {
+						checkRestoredHistory(t, dir)
+					}
 					got := describeReplicated(t, dir)
 					if !storedDeal.MatchString(want) { // a node that has run has given open positions of dca their deals
 						got = storedDeal.ReplaceAllString(got, "")
@@ -73,6 +77,29 @@ func restoreData(t *testing.T, dir string) {
 	}
 	if _, err := node.Restore(t.Context(), node.RestoreConfig{Source: filepath.Join(lost, node.BackupDir), DataDir: data, Name: "n1"}); err != nil {
 		t.Fatal(err)
+	}
+}
+
+// orderDigests matches the lines of describeStored about orders and fills.
+var orderDigests = regexp.MustCompile(`(?m)^(orders|fills): [1-9].*$`)
+
+// checkRestoredHistory checks that a restore has brought back the orders and fills of the account and of the former ones. No node
+// may have run since, because it would fetch them from the exchange.
+func checkRestoredHistory(t *testing.T, dir string) {
+	t.Helper()
+	archives := orFail(filepath.Glob(filepath.Join(dir, "data", "former-accounts", "*Z")))(t)
+	accounts := orFail(filepath.Glob(filepath.Join(dir, formerDir, "*")))(t)
+	if len(archives) != len(accounts) {
+		t.Fatalf("restored archives %v, want one for each of %v", archives, accounts)
+	}
+	accounts = append(accounts, dir)
+	for i, restored := range append(archives, filepath.Join(dir, "data")) {
+		stored, _ := readDataDir(t, restored)
+		got := orderDigests.FindAllString(stored, -1)
+		want := orderDigests.FindAllString(readText(t, filepath.Join(accounts[i], "stored.txt")), -1)
+		if len(want) != 2 || !slices.Equal(got, want) {
+			t.Errorf("%s has %q after the restore, want %q", filepath.Base(restored), got, want)
+		}
 	}
 }
 

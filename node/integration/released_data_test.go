@@ -42,6 +42,22 @@ func chosenReleases(t *testing.T, without ...string) []string {
 	return []string{names[0], names[len(names)-1]}
 }
 
+// release015 is the first recording with releasedAccounts, and the last one without orders and fills in its backups.
+const release015 = "39122b1"
+
+// releasesBefore returns the recorded releases that precede one.
+func releasesBefore(t *testing.T, name string) []string {
+	t.Helper()
+	names := releasedtest.Names(t)
+	return names[:slices.Index(names, name)]
+}
+
+// isAfter015 reports whether a recording is that of release 0.16 or a later one.
+func isAfter015(t *testing.T, name string) bool {
+	t.Helper()
+	return slices.Contains(releasesBefore(t, name), release015)
+}
+
 // TestReleasedDataGoesOn opens what each release has stored. Nothing may be missing. Then a node trades on with it: the
 // orders that were open at the exchange still belong to their positions, and books that are on buy again.
 func TestReleasedDataGoesOn(t *testing.T) {
@@ -60,6 +76,9 @@ func TestReleasedDataGoesOn(t *testing.T) {
 				goOn(t, dir, false)
 			})
 			checkArchives(t, dir)
+			if isAfter015(t, name) {
+				checkSavedWarnings(t, dir)
+			}
 		})
 	}
 }
@@ -188,7 +207,7 @@ func recordData(t *testing.T, name string) {
 		n.checkHeldXRP(t, 300)
 		n.recordOwnExits(t, token)
 		n.recordCutPurchase(t, token)
-		n.recordBacktest(t, token, dir)
+		n.recordBacktests(t, token, dir)
 		n.change(t, token, http.MethodPost, "/api/v1/halt", `{"level":"halt"}`)
 		n.signal(t, token, waitingSignal)
 		n.checkHeldXRP(t, 300)
@@ -231,16 +250,21 @@ func (s *solitaryNode) recordOwnExits(t *testing.T, token string) {
 // answersFile has the node's answers about stored files, as a JSON object by path. Early releases have none.
 const answersFile = "answers.json"
 
-// recordBacktest runs a backtest that the node keeps, and writes answersFile.
-func (s *solitaryNode) recordBacktest(t *testing.T, token, dir string) {
+// recordBacktests runs backtests that the node keeps, and writes answersFile. The grid gets a warning, since the price leaves its range.
+func (s *solitaryNode) recordBacktests(t *testing.T, token, dir string) {
 	t.Helper()
-	var started struct{ ID string }
-	if err := json.Unmarshal([]byte(s.change(t, token, http.MethodPost, "/api/v1/backtests", `{"symbol":"BTCUSDT","book":"naive"}`)), &started); err != nil {
-		t.Fatal(err)
-	}
 	answers := make(map[string]json.RawMessage)
-	for _, path := range []string{"/api/v1/backtests/" + started.ID, "/api/v1/backtests/" + started.ID + "/chart"} {
-		answers[path] = json.RawMessage(s.change(t, token, http.MethodGet, path, ""))
+	for _, request := range []string{
+		`{"symbol":"BTCUSDT","book":"naive"}`,
+		`{"symbol":"BTCUSDT","settings":{"strategy":"grid","budget":"400","params":{"lower":"960","upper":"1005","levels":"4"}}}`,
+	} {
+		var started struct{ ID string }
+		if err := json.Unmarshal([]byte(s.change(t, token, http.MethodPost, "/api/v1/backtests", request)), &started); err != nil {
+			t.Fatal(err)
+		}
+		for _, path := range []string{"/api/v1/backtests/" + started.ID, "/api/v1/backtests/" + started.ID + "/chart"} {
+			answers[path] = json.RawMessage(s.change(t, token, http.MethodGet, path, ""))
+		}
 	}
 	text, err := json.Marshal(answers)
 	if err != nil {
@@ -265,6 +289,18 @@ func (s *solitaryNode) checkAnswers(t *testing.T, token, dir string) {
 		for _, d := range lostContent(path, is, withoutRepeatedParams(parseContent(string(was)))) {
 			t.Error(d)
 		}
+	}
+}
+
+// checkSavedWarnings checks that the node in dir has saved a backtest with a list of warnings, and none with their former text.
+func checkSavedWarnings(t *testing.T, dir string) {
+	t.Helper()
+	var saved strings.Builder
+	for _, path := range orFail(filepath.Glob(filepath.Join(dir, "data", "backtests", "*.json")))(t) {
+		saved.WriteString(readText(t, path))
+	}
+	if all := saved.String(); !strings.Contains(all, `"warnings":[{`) || strings.Contains(all, `"warning":`) {
+		t.Errorf("saved %s, want warnings only as a list", all)
 	}
 }
 
@@ -427,6 +463,9 @@ func (s *solitaryNode) change(t *testing.T, token, method, path, body string) st
 	want := http.StatusOK
 	if method == http.MethodPost && path == "/api/v1/backtests" {
 		want = http.StatusAccepted
+	}
+	if method == http.MethodDelete && strings.HasPrefix(path, "/api/v1/tokens/") {
+		want = http.StatusNoContent
 	}
 	if err != nil || response.StatusCode != want {
 		t.Fatalf("%s %s: status %d, %s, %v", method, path, response.StatusCode, answer, err)

@@ -29,7 +29,7 @@ import (
 type releasedAccount struct {
 	dir       string
 	money     strategy.Money
-	hasLimits bool
+	limits    string // those of USDT, as the user has sent them; empty: none
 	paysInBNB bool
 	books     []releasedBook
 }
@@ -39,8 +39,14 @@ type releasedAccount struct {
 type releasedBook struct {
 	symbol              string
 	settings            string // as the user has sent them
+	stored              string // the settings, if the node stores them in another form
+	script              string // the source of the strategy, which has the name "script"
+	own                 string // the user's coins with which it begins, such as "2@60"
+	basket              string // the name of the basket that has only this symbol
+	onSignal            bool   // the basket waits for signals
 	recorded, continued []bookStage
 	added               []plainOrder // the orders that the upgrade places
+	profit              float64      // of the closed positions, if the exchange's fills alone do not give it
 }
 
 // engineSymbol returns the simulated exchange's name of the symbol, which lacks OKX's dash.
@@ -48,11 +54,20 @@ func (b releasedBook) engineSymbol() string { return strings.ReplaceAll(b.symbol
 
 // bookStage is a price, and what the exchange has of a book once it has acted on that price.
 type bookStage struct {
-	price  float64
-	finish bool            // the user finishes the book
-	status strategy.Status // empty: on
-	fills  []plainOrder    // since the stage before
-	open   []plainOrder
+	request string // what the user sends before the price moves: a method, a path below /api/v1, and a body
+	price   float64
+	status  strategy.Status // empty: on
+	fills   []plainOrder    // since the stage before
+	open    []plainOrder
+}
+
+// noBook is the status of a symbol whose book has been removed, as that of a stopped basket is after its last sale.
+const noBook strategy.Status = "no book"
+
+// after returns the stage with a request.
+func (s bookStage) after(request string) bookStage {
+	s.request = request
+	return s
 }
 
 // stageOf returns a stage by its index. After the last one, nothing happens any more.
@@ -95,7 +110,7 @@ func matchOrders(got, want []plainOrder) bool {
 	return slices.EqualFunc(slices.SortedFunc(slices.Values(got), compare), slices.SortedFunc(slices.Values(want), compare), match)
 }
 
-// TestReleasedBooksGoOn opens each of releasedAccounts from its database, and with -all-releases also from its backup and its
+// TestReleasedBooksGoOn opens each recorded account from its database, and with -all-releases also from its backup and its
 // snapshot. The books must have their settings, profits and orders, and trade on.
 func TestReleasedBooksGoOn(t *testing.T) {
 	if testing.Short() {
@@ -105,20 +120,16 @@ func TestReleasedBooksGoOn(t *testing.T) {
 	if *allReleases {
 		sources = append(sources, "backup", "snapshot")
 	}
-	continued := 0
-	for _, name := range chosenReleases(t) {
-		if !isRecorded(t, filepath.Join(releasedtest.Unpack(t, name), releasedAccounts[0].dir)) {
-			continue
+	for _, name := range chosenReleases(t, releasesBefore(t, release015)...) {
+		accounts := releasedAccounts
+		if name == release015 {
+			accounts = accountsOf015
 		}
-		continued++
-		for _, a := range releasedAccounts {
+		for _, a := range accounts {
 			for _, source := range sources {
 				t.Run(name+"/"+a.dir+"/"+source, func(t *testing.T) { a.goOn(t, filepath.Join(releasedtest.Unpack(t, name), a.dir), source) })
 			}
 		}
-	}
-	if continued == 0 && *record == "" { // new data is embedded only by the next build
-		t.Error("no release has these books")
 	}
 }
 
@@ -130,12 +141,15 @@ func (a releasedAccount) record(t *testing.T, dir string) {
 		if a.money == strategy.RealMoney {
 			n.allowRealMoney(t)
 		}
-		if a.hasLimits {
-			n.setLimits(t, "", 0)
+		if a.limits != "" {
+			n.send(t, `PUT /limits {"assets":{"USDT":`+a.limits+`},"distance":"0.5","brake":30,"leverage":4}`)
 		}
-		n.tradeAt(t, n.prices(func(b releasedBook) bookStage { return b.recorded[0] }))
+		for range 3 { // a script needs candles
+			time.Sleep(time.Minute)
+			n.tradeAt(t, n.prices(func(b releasedBook) bookStage { return b.recorded[0] }))
+		}
 		for _, b := range a.books {
-			n.change(t, "", http.MethodPost, "/api/v1/symbols/start", fmt.Sprintf(`{"symbols":[%q],"trading":%s}`, b.symbol, b.settings))
+			n.startBook(t, b)
 		}
 		n.play(t, func(b releasedBook) []bookStage { return b.recorded })
 		n.checkStored(t)
@@ -219,6 +233,45 @@ func (a releasedAccount) start(t *testing.T, dir string, change func(*node.Confi
 	}
 }
 
+// send sends a request in the form of bookStage.request.
+func (n *accountNode) send(t *testing.T, request string) string {
+	t.Helper()
+	method, rest, _ := strings.Cut(request, " ")
+	path, body, _ := strings.Cut(rest, " ")
+	return n.change(t, "", method, "/api/v1"+path, body)
+}
+
+// startBook starts a book or its basket, with the script or the coins that it needs.
+func (n *accountNode) startBook(t *testing.T, b releasedBook) {
+	t.Helper()
+	path := "/symbols/start"
+	fields := fmt.Sprintf(`"symbols":[%q],"trading":%s`, b.symbol, b.settings)
+	if b.basket != "" {
+		path = "/baskets/" + b.basket + "/start"
+	}
+	if b.onSignal {
+		fields += `,"on_signal":true`
+	}
+	if b.script != "" {
+		n.send(t, fmt.Sprintf(`POST /strategies {"name":"script","source":%q}`, b.script))
+	}
+	if b.own != "" {
+		coins := coinsOf(b.own)
+		n.buyByHand(t, b, coins.Quantity.Mul(decimal.New(2, 0))) // the strategy must not sell the other half
+		fields += fmt.Sprintf(`,"own":{"quantity":"%s","price":"%s"}`, coins.Quantity, coins.Price)
+	}
+	n.send(t, "POST "+path+" {"+fields+"}")
+}
+
+// buyByHand has the user buy coins without the node.
+func (n *accountNode) buyByHand(t *testing.T, b releasedBook, quantity decimal.Decimal) {
+	t.Helper()
+	order := exchange.OrderRequest{Symbol: b.symbol, ClientID: "web1", Side: exchange.Buy, Type: exchange.Market, Quantity: quantity}
+	orFail(n.engine.Place(sim.PlaceRequest{Account: "hedgehog", Order: order}))(t)
+	n.tradeAt(t, n.prices(func(b releasedBook) bookStage { return b.recorded[0] }))
+	n.checked[b.symbol] = len(n.fills(b))
+}
+
 // fills returns a book's fills according to the exchange.
 func (n *accountNode) fills(b releasedBook) []exchange.Fill {
 	return n.engine.Fills("hedgehog", b.engineSymbol(), sim.FillQuery{})
@@ -246,8 +299,8 @@ func (n *accountNode) play(t *testing.T, stages func(releasedBook) []bookStage) 
 	for i := range count {
 		stage := func(b releasedBook) bookStage { return stageOf(stages(b), i) }
 		for _, b := range n.books {
-			if stage(b).finish {
-				n.change(t, "", http.MethodPatch, "/api/v1/symbols/"+b.symbol, `{"trading":{"status":"shutdown"}}`)
+			if request := stage(b).request; request != "" {
+				n.send(t, request)
 			}
 		}
 		for range 6 { // longer than a pause, and than a stop order needs to move
@@ -289,15 +342,18 @@ func (n *accountNode) checkStage(t *testing.T, b releasedBook, want bookStage) {
 	}
 }
 
-// settings returns a book's settings as the API shows them.
+// settings returns a book's settings as the API shows them, or only the status noBook.
 func (n *accountNode) settings(t *testing.T, b releasedBook) map[string]any {
 	t.Helper()
 	var answer struct{ Books []map[string]any }
 	text := n.change(t, "", http.MethodGet, "/api/v1/symbols/"+b.symbol, "")
 	decoder := json.NewDecoder(strings.NewReader(text))
 	decoder.UseNumber()
-	if err := decoder.Decode(&answer); err != nil || len(answer.Books) != 1 {
+	if err := decoder.Decode(&answer); err != nil || len(answer.Books) > 1 {
 		t.Fatalf("settings %s, %v; want one book", text, err)
+	}
+	if len(answer.Books) == 0 {
+		return map[string]any{"status": string(noBook)}
 	}
 	return answer.Books[0]
 }
@@ -309,15 +365,28 @@ func (n *accountNode) checkStored(t *testing.T) {
 	if a := safety.Account; a.Money != n.money || a.RealMoneyAllowed != (n.money == strategy.RealMoney) {
 		t.Errorf("account %+v, want %s money that may be traded", a, n.money)
 	}
-	if hasLimits := len(safety.Limits.Assets) > 0; hasLimits != n.hasLimits {
-		t.Errorf("limits %+v, want some: %t", safety.Limits, n.hasLimits)
-	}
+	n.checkLimits(t, safety.Limits)
 	for _, b := range n.books {
-		for _, lost := range lostContent(b.symbol, n.settings(t, b), parseContent(b.settings)) {
+		for _, lost := range lostContent(b.symbol, n.settings(t, b), parseContent(cmp.Or(b.stored, b.settings))) {
 			t.Error(lost)
 		}
 		n.checkProfit(t, b)
 		n.checkFeesInBNB(t, b)
+	}
+}
+
+// checkLimits compares the limits with those that the user has sent.
+func (n *accountNode) checkLimits(t *testing.T, got strategy.Limits) {
+	t.Helper()
+	if n.limits == "" {
+		if len(got.Assets) > 0 {
+			t.Errorf("limits %+v, want none", got)
+		}
+		return
+	}
+	stored := string(orFail(json.Marshal(got.Assets["USDT"]))(t))
+	for _, lost := range lostContent("limits", parseContent(stored), parseContent(n.limits)) {
+		t.Error(lost)
 	}
 }
 
@@ -344,6 +413,7 @@ func (n *accountNode) checkProfit(t *testing.T, b releasedBook) {
 			want = cash
 		}
 	}
+	want = cmp.Or(b.profit, want)
 	earnings := orFail(n.db.Replicated.Earnings(t.Context(), b.symbol))(t)
 	if len(earnings) != 1 || math.Abs(earnings[0].Profit.InexactFloat64()-want) > 0.1 { // dust is worth less
 		t.Errorf("earnings %+v, want a profit of %.2f", earnings, want)

@@ -25,7 +25,7 @@ var archives embed.FS
 // releases has the commit of each release since 0.1, oldest first.
 var releases = []string{
 	"b596399", "8bdc121", "95bd857", "520b5db", "ba533b9", "af35d8b", "1f97544", "19ef931", "29fa757", "e8ec4f4",
-	"ef3dd6c", "c3776e9", "c316af0", "b812b6f", "39122b1",
+	"ef3dd6c", "c3776e9", "c316af0", "b812b6f", "39122b1", "25d8b00",
 }
 
 // Names returns the names of all versions with a data directory, oldest first. One that releases lacks is the newest.

@@ -55,7 +55,7 @@ func TestReleasedArchivesOpen(t *testing.T) {
 // Release 0.12 moved real fills and imported candles to its archives, where exports and backtests did not find them.
 // Later releases have copied the candles back themselves.
 func TestReleasedArchivesGiveFillsAndImportsBack(t *testing.T) {
-	for _, name := range []string{"c3776e9", "c316af0", "b812b6f", "39122b1"} {
+	for _, name := range []string{"c3776e9", "c316af0", "b812b6f", "39122b1", "25d8b00"} {
 		t.Run(name, func(t *testing.T) { checkFillsAndImports(t, releasedtest.Unpack(t, name)) })
 	}
 }
