@@ -20,9 +20,7 @@ type Addition struct {
 
 // Additions are all that came after Oldest. A command that sets one has its version. A node leaves one out of a user's change while
 // it stays at its default.
-var Additions = []Addition{
-	{Version: PerpetualGrids.Since(), Strategy: "grid-long"}, {Version: PerpetualGrids.Since(), Strategy: "grid-short"},
-}
+var Additions []Addition
 
 // String returns the name for a message.
 func (a Addition) String() string {
@@ -52,15 +50,9 @@ func (a Addition) IsIn(change json.RawMessage, strategy string) bool {
 // VersionOfChange returns the version that a change of settings needs. A script can have a parameter with the name of an addition, so
 // parameters count only if the change names their strategy.
 func VersionOfChange(change json.RawMessage) ClusterVersion {
-	var named struct {
-		Strategy   string
-		DealTarget json.RawMessage `json:"deal_target"`
-	}
+	var named struct{ Strategy string }
 	_ = json.Unmarshal(change, &named) // Merge reports what is invalid
 	version := Oldest
-	if named.DealTarget != nil {
-		version = DealsRetargeted.Since()
-	}
 	for _, a := range Additions {
 		if a.IsIn(change, named.Strategy) {
 			version = max(version, a.Version)

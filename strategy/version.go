@@ -21,6 +21,7 @@ const (
 	V14        ClusterVersion = 14
 	V15        ClusterVersion = 15
 	V16        ClusterVersion = 16
+	V17        ClusterVersion = 17
 )
 
 const (
@@ -28,9 +29,9 @@ const (
 	First = V02
 	// Oldest is the version of the previous release. Nodes that do not know it are refused, and no node trades before the
 	// cluster has it. So only the replay of old logs depends on earlier versions.
-	Oldest = V15
+	Oldest = V16
 	// Newest is the version of this release.
-	Newest = V16
+	Newest = V17
 )
 
 // Gate is a rule that holds from a cluster version on. Entries of the log from before that version replay without the rule.
@@ -52,15 +53,9 @@ const (
 	ScriptsKnowPosition = Gate(V11) // scripts have position.price and take_profit_unless
 	AccountSwitches     = Gate(V12) // a change of the account is recorded as a switch
 	FormerAccountsKept  = Gate(V13) // the cluster lists the accounts that it has left
-	StepsHaveParts      = Gate(V16) // the positions of a large step precede it in commands of their own
-	StepsCompressed     = Gate(V16) // the log has the positions of a step with many orders in compressed form
 	Deals               = Gate(V16) // a position of dca stores its plan, which finishing keeps, and a given pause follows it
-	DealsRetargeted     = Gate(V16) // a take-profit moves the sales of open positions; see Settings.DealTarget
 	LossesReduceBudget  = Gate(V16) // net losses reduce every budget, and no change of settings undoes them
-	Earmarks            = Gate(V16) // the money of the buy orders that a shutdown cancels is kept for their book
 	FeesInProfit        = Gate(V16) // profits include the commissions in other assets, so loss limits do not deduct them
-	PerpetualGrids      = Gate(V16) // the strategies grid-long and grid-short exist
-	OwnCoinsAdopted     = Gate(V16) // a book can begin with coins that the user owns
 )
 
 // Gates of risk limits.
@@ -89,7 +84,6 @@ const (
 	FormerMembersFinish = Gate(V10)     // a basket that resumes lets former members finish their positions
 	BasketsStopNow      = Gate(V11)     // a basket can be stopped at once, sold and removed
 	FormerSecretKnown   = Gate(V14)     // a basket keeps the hash of its former secret
-	DealsOnSignals      = Gate(V16)     // a basket's symbols can wait for signals, and an exit can ask for a minimum profit
 )
 
 // Gates of portfolios and their signals.
@@ -122,5 +116,4 @@ const (
 	Checkpoints       = Gate(V06) // nodes compare their replicas
 	CollectionRecords = Gate(V06) // the cluster records which trades were collected
 	AuditLog          = Gate(V07) // commands are recorded in the audit log
-	MissingOrdersKept = Gate(V16) // the cluster records which orders a restore has not brought back
 )

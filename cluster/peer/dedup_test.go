@@ -12,7 +12,7 @@ func TestRepeatedMessagesAreShort(t *testing.T) {
 	s := newSecret(t)
 	b := start(t, s, "n2")
 	config := newIdentity(t, s, "n1").ClientConfig(peer.Raft, "n2")
-	config.NextProtos = []string{"hedgehog-raft/1+dedup", "hedgehog-raft/1"} // as release 0.15 offers them
+	config.NextProtos = []string{"hedgehog-raft/1+dedup"} // as release 0.16 offers it
 	there, err := tls.Dial("tcp", b.address, config)
 	if err != nil {
 		t.Fatal(err)

@@ -31,7 +31,7 @@ func TestDelayedOrderHasAnAlertOnlyIfItLasts(t *testing.T) {
 	}{
 		{api.CausePacing, 70 * time.Second},
 		{api.CauseOutage, 10 * time.Second},
-		{"", 0}, // also from a node of 0.15
+		{"", 0},
 		{"of a later release", 0},
 	} {
 		synctest.Test(t, func(t *testing.T) {

@@ -1,7 +1,6 @@
 package api
 
-// Cause is a reason for a problem that usually ends by itself, so that an alert can wait. Other problems have none, and neither do
-// those that a node of release 0.15 reports: their alerts are sent without that wait.
+// Cause is a reason for a problem that usually ends by itself, so that an alert can wait. Other problems have none.
 type Cause string
 
 // The causes.

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"log/slog"
 	"net/http"
+	"os"
 	"strings"
 	"testing"
 	"time"
@@ -50,11 +51,15 @@ func addPreviousRelease(t *testing.T, c *testCluster) (*testCluster, *problemRun
 	return c, &problemRun{faultyCluster: &faultyCluster{testCluster: c}}
 }
 
-// withAdditions runs a test as if the previous release lacked some settings. Parallel tests begin only after its caller has ended.
+// withAdditions runs a test as if the previous release lacked some strategies and settings.
+// Parallel tests begin only after its caller has ended.
 func withAdditions(t *testing.T, run func(*testing.T, func(*testing.T)), test func(*testing.T)) {
 	actual := strategy.Additions
 	t.Cleanup(func() { strategy.Additions = actual })
 	strategy.Additions = []strategy.Addition{{Version: strategy.Newest, Strategy: "dca", Name: "safety_orders", Above: decimal.New(20, 0)}}
+	for _, name := range []string{"grid-long", "grid-short"} {
+		strategy.Additions = append(strategy.Additions, strategy.Addition{Version: strategy.Newest, Strategy: name})
+	}
 	for owner, names := range map[string]string{
 		"dca": "trail first_scale rsi_below rsi_period rsi_minutes", "grid": "buy_above spacing trail_up", "": "stop_price take_profit_price",
 	} {
@@ -149,6 +154,43 @@ func TestGridParametersAndEndPricesWaitForTheLastNode(t *testing.T) {
 	})
 }
 
+func TestNewStrategiesWaitForTheLastNode(t *testing.T) {
+	withAdditions(t, inVirtualTime, func(t *testing.T) {
+		c, r := startBesidePreviousRelease(t)
+		const start = `{"symbols":["ETHUSDT"],"dry_run":%t,"trading":{"strategy":%q,"budget":"900","stop_price":"3%%"}}`
+		wantAnswers := func(status int, text string) {
+			for _, name := range []string{"grid-long", "grid-short"} {
+				for _, dryRun := range []bool{true, false} {
+					wantTexts(t, string(r.request("POST /symbols/start", fmt.Sprintf(start, dryRun, name), status)), name+text)
+				}
+			}
+		}
+		wantAnswers(http.StatusConflict, " is new in this release")
+		c.stop("old")
+		c.start("old") // with this release
+		c.waitForNodes(2)
+		time.Sleep(10 * time.Second)
+		wantAnswers(http.StatusBadRequest, " needs a perpetual") // the next check
+	})
+}
+
+func TestNewParameterIsRefusedUntilTheClusterIsUpgraded(t *testing.T) {
+	withAdditions(t, inVirtualTime, func(t *testing.T) {
+		r := startProblemRun(t, problemCase{configure: withOutputs})
+		r.stopAtVersion(strategy.Oldest)
+		r.must(os.RemoveAll(r.backups))
+		writeFile(t, r.backups, "") // without a backup, the version stays that of the last release
+		r.start("n1")
+		r.await("WARNING: backup n1", time.Now().Add(time.Minute))
+		change := api.BasketChange{Symbols: []string{"XRP"}, Trading: []byte(`{"strategy":"dca","budget":"1000","params":{"trail":"0.002"}}`)}
+		_, err := r.nodes["n1"].StartBasket(t.Context(), "deals", change)
+		all := orFail(r.nodes["n1"].Baskets(t.Context()))(t)
+		if err == nil || !strings.Contains(err.Error(), "upgrade") || len(all) > 0 {
+			t.Errorf("%v, and the baskets %+v; want a refusal until the upgrade", err, all)
+		}
+	})
+}
+
 func TestSettingsOfThePreviousReleaseWorkBesideIt(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		market := newExchangeWithPast(t, "SOLUSDT", "ETHUSDT.P", "SOLUSDT.P", "ADAUSDT.P")
@@ -159,6 +201,8 @@ func TestSettingsOfThePreviousReleaseWorkBesideIt(t *testing.T) {
 		r.request("PATCH /baskets/old", `{"trading":{"strategy":"dca"}}`, http.StatusOK)
 		const trail = `{"symbols":["SOL-USDT"],"trading":{"strategy":"dca","budget":"200","params":{"trail":"0.002"}}}`
 		r.request("POST /symbols/start", trail, http.StatusOK)
+		const onSignal = `{"symbols":["ETH-USDT.P"],"on_signal":true,"trading":{"strategy":"dca","budget":"200"}}`
+		r.request("POST /baskets/signalled/start", onSignal, http.StatusOK)
 		const top = `{"top":2,"hold":1,"trading":{"strategy":"dca-short","budget":"200"}}`
 		answer := r.request("POST /baskets/top/start", top, http.StatusBadRequest)
 		wantTexts(t, string(answer), "--top chooses spot symbols, and dca-short sells short")

@@ -135,23 +135,3 @@ func TestFeesInBNBTurnedALossIntoAWin(t *testing.T) {
 		r.wantLossLimitAt(profit.Neg())
 	})
 }
-
-func TestLossLimitCountsFeesInBNBOnceAcrossTheUpgrade(t *testing.T) {
-	onBothMarkets(t, problemCase{nodes: 3, previous: "n1"}, func(r *bnbRun) {
-		r.roundTrip(0)
-		beforeFees, earlierFees := r.outcome()
-		r.wantNear("the profit before the upgrade", r.asset().Realized, beforeFees)
-		r.wantNear("the day before the upgrade", r.asset().Day, beforeFees.Sub(earlierFees))
-
-		r.stop("n1")
-		r.faults["n1"].previous = false
-		steps{nodeStarts("n1"), timePasses(2 * time.Minute)}.run(r.problemRun)
-		r.wantNear("the day after the upgrade", r.asset().Day, beforeFees.Sub(earlierFees))
-
-		r.roundTrip(1)
-		beforeFees, fees := r.outcome()
-		r.wantNear("the profit, which lacks the earlier fees,", r.asset().Realized, beforeFees.Sub(fees).Add(earlierFees))
-		reconcileSays("", false)(r.problemRun)
-		r.wantLossLimitAt(fees.Sub(beforeFees))
-	})
-}

@@ -184,26 +184,6 @@ func TestGridCannotLoseItsStopPrice(t *testing.T) {
 	})
 }
 
-func TestPerpetualGridsWaitForTheLastNode(t *testing.T) {
-	inVirtualTime(t, func(t *testing.T) {
-		c, r := addPreviousRelease(t, startCluster(t, newExchangeWithPast(t, "ETHUSDT", "SOLUSDT")))
-		const start = `{"symbols":[%q],"dry_run":%t,"trading":{"strategy":%q,"budget":"900","stop_price":"3%%"}}`
-		wantAnswers := func(status int, text string) {
-			for _, name := range []string{"grid-long", "grid-short"} {
-				for _, dryRun := range []bool{true, false} {
-					wantTexts(t, string(r.request("POST /symbols/start", fmt.Sprintf(start, "ETHUSDT", dryRun, name), status)), name+text)
-				}
-			}
-		}
-		wantAnswers(http.StatusConflict, " is new in this release")
-		c.stop("old")
-		c.start("old") // with this release
-		c.waitForNodes(2)
-		time.Sleep(10 * time.Second)
-		wantAnswers(http.StatusBadRequest, " needs a perpetual") // the next check
-	})
-}
-
 func TestGridSilentlyReopenedWhatAUserHadClosed(t *testing.T) {
 	withScaledGrids(t, func(r scaledRun) {
 		r.change(`"pause":"30s"`, http.StatusOK)

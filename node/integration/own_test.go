@@ -488,18 +488,6 @@ func TestPlayMoneyGetsTheOwnCoinsThatItLacks(t *testing.T) {
 	})
 }
 
-func TestOwnCoinsWaitForTheLastNode(t *testing.T) {
-	inVirtualTime(t, func(t *testing.T) {
-		_, r := startBesidePreviousRelease(t)
-		for route, body := range map[string]string{
-			"POST /symbols/start":      `{"symbols":["ETHUSDT"],"trading":{"strategy":"manual"},"own":{"quantity":"1"}}`,
-			"POST /baskets/core/start": `{"weights":{"ETH":"1"},"trading":{"budget":"9000"},"own":{"ETH":{"quantity":"1"}}}`,
-		} {
-			wantTexts(t, string(r.request(route, body, http.StatusConflict)), "--own is new in this release", "upgrade node old")
-		}
-	})
-}
-
 func TestForecastNamesTheOwnCoins(t *testing.T) {
 	withOwnCoins(t, 5000, func(r *tightRun) {
 		for request, want := range map[[2]string]string{

@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"io"
 	"net/http"
-	"os"
 	"slices"
 	"strings"
 	"sync/atomic"
@@ -436,23 +435,6 @@ func TestAlertNeedsThePercentSignForALargeMinimumProfit(t *testing.T) {
 			if err = errors.Join(err, answer.Body.Close()); err != nil || !strings.Contains(string(text), want) {
 				t.Errorf("%s: %s, %v; want %q", profit, text, err, want)
 			}
-		}
-	})
-}
-
-func TestOnSignalIsRefusedUntilTheClusterIsUpgraded(t *testing.T) {
-	inVirtualTime(t, func(t *testing.T) {
-		r := startProblemRun(t, problemCase{configure: withOutputs})
-		r.stopAtVersion(strategy.Oldest)
-		r.must(os.RemoveAll(r.backups))
-		writeFile(t, r.backups, "") // without a backup, the version stays that of the last release
-		r.start("n1")
-		r.await("WARNING: backup n1", time.Now().Add(time.Minute))
-		change := api.BasketChange{Symbols: []string{"XRP"}, OnSignal: new(true), Trading: []byte(`{"strategy":"dca","budget":"1000"}`)}
-		_, err := r.nodes["n1"].StartBasket(t.Context(), "deals", change)
-		all, _ := r.nodes["n1"].Baskets(t.Context())
-		if err == nil || !strings.Contains(err.Error(), "upgrade") || len(all) > 0 {
-			t.Errorf("%v, and the baskets %+v; want a refusal until the upgrade", err, all)
 		}
 	})
 }

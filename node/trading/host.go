@@ -52,7 +52,7 @@ type stepLog struct {
 func (l stepLog) Commit(ctx context.Context, s strategy.Step, audits []*replicated.Audit) (refused map[string]*strategy.Refusal, err error) {
 	s.Epoch = int64(l.epoch)
 	change := &replicated.StepChange{Node: l.node.Member.Name(), Step: s, Audits: audits}
-	change.Compressed = change.HasManyOrders() && l.node.Member.Version().Has(strategy.StepsCompressed)
+	change.Compressed = change.HasManyOrders()
 	result, err := l.commitInParts(ctx, change)
 	if err != nil {
 		return nil, err

@@ -18,7 +18,7 @@
 //	cluster/consensus/entries_v10.go         entries of the Raft log without a checksum
 //	node/history/backtests/warnings_v14.go   saved backtests with all warnings in one text
 //	storage/replicated/budgets_v15.go        budgets that losses did not reduce; also strategy/budget_v15.go
-//	storage/replicated/feeprices_v15.go      loss limits that deducted fees in BNB themselves; also in node/trading
+//	storage/replicated/feeprices_v15.go      loss limits that deducted fees in BNB themselves
 //
 // Old entries of the Raft log must replay with their former effects. strategy/version.go has a gate for each rule that has changed.
 // node/olddata.go writes a backup before the version of old data rises.

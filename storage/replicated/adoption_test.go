@@ -63,9 +63,6 @@ func TestRealMoneyMustBeAllowedBeforeCoinsAreTaken(t *testing.T) {
 
 func TestInvalidAdoptionsAreNotEncoded(t *testing.T) {
 	l := newBasketLog(t)
-	if version := l.adoption("a", "A", "1").Version(); version != strategy.V16 {
-		t.Errorf("an adoption needs version %d, want 16", version)
-	}
 	for name, spoil := range map[string]func(*replicated.SettingsChange, *replicated.AdoptedSymbol){
 		"no id":          func(c *replicated.SettingsChange, _ *replicated.AdoptedSymbol) { c.Adoption.RequestID = "" },
 		"no symbols":     func(c *replicated.SettingsChange, _ *replicated.AdoptedSymbol) { c.Adoption.Symbols = nil },

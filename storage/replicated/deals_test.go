@@ -60,22 +60,6 @@ func bookAfter(t *testing.T, version strategy.ClusterVersion, changes []string) 
 	return mustSettings(t, auditedDB(t, version, commands...), "A").Books[0]
 }
 
-func TestCommandsWithDealsNeedTheirVersion(t *testing.T) {
-	withDeal, planned := step(1, 1, position(0)), step(1, 1)
-	withDeal.Positions[0].Deal = &strategy.Deal{Budget: dec("100")}
-	planned.Totals.Planned = dec("100")
-	for name, c := range map[string]replicated.Command{
-		"a position": {Step: &withDeal},
-		"a group":    {Steps: []*replicated.StepChange{new(step(1, 1)), &withDeal}},
-		"totals":     {Step: &planned},
-		"a finish":   {Basket: &replicated.BasketChange{Name: "deals", Stop: true, Finish: true}},
-	} {
-		if got := c.Version(); got != strategy.V16 {
-			t.Errorf("%s has the version %d", name, got)
-		}
-	}
-}
-
 func TestInvalidDealsAreRefused(t *testing.T) {
 	for want, deal := range map[string]strategy.Deal{
 		"budget":           {Budget: dec("1e300")},

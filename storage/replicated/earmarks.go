@@ -9,9 +9,6 @@ import (
 	"hedgehog/strategy/risk"
 )
 
-// hasEarmark reports whether a step needs strategy.Earmarks.
-func hasEarmark(c *StepChange) bool { return !c.Totals.Earmark.IsZero() }
-
 // dropAbandonedEarmarks drops the earmarks of the books that were stopped or removed, since no trader may start to end them. It reports
 // whether there were any.
 func dropAbandonedEarmarks(ctx context.Context, tx sqlite.Tx, a *risk.Asset) (dropped bool, _ error) {

@@ -5,20 +5,7 @@ import (
 
 	"hedgehog/storage/replicated"
 	"hedgehog/storage/storagetest"
-	"hedgehog/strategy"
 )
-
-func TestEarmarksAndValuesOfFeesNeedTheirVersion(t *testing.T) {
-	for name, totals := range map[string]strategy.Totals{"an earmark": {Earmark: dec("1")}, "a value of fees": {FeesValue: dec("1")}} {
-		s := step(1, 1)
-		s.Totals = totals
-		for _, c := range []replicated.Command{{Step: &s}, {Steps: []*replicated.StepChange{new(step(1, 1)), &s}}} {
-			if got := c.Version(); got != strategy.V16 {
-				t.Errorf("%s has the version %d", name, got)
-			}
-		}
-	}
-}
 
 // No trader may start to end such an earmark.
 func TestEarmarkEndsWithItsBook(t *testing.T) {

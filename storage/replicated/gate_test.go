@@ -131,17 +131,6 @@ func TestGateStaysUntilItsExitsAreDone(t *testing.T) {
 	}
 }
 
-func TestSignalledDealsNeedTheirVersion(t *testing.T) {
-	l := newGateLog(t)
-	exit := l.signal("a", "A", "0")
-	exit.Signal.MinProfit = new(dec("0"))
-	for _, c := range []replicated.Command{exit, l.start(replicated.BasketChange{OnSignal: new(true)})} {
-		if c.Version() != strategy.V16 {
-			t.Errorf("%+v has the version %d", c, c.Version())
-		}
-	}
-}
-
 func TestRealMoneyRefusesAnEntryThatMayBeAPartialExit(t *testing.T) {
 	l := newGateLog(t)
 	account := replicated.Account{Exchange: "x", ID: "1", Money: strategy.RealMoney}

@@ -24,12 +24,10 @@ var deflaters = sync.Pool{New: func() any {
 	return w
 }}
 
-// HasManyOrders reports whether the step should be Compressed, in a cluster with strategy.StepsCompressed.
+// HasManyOrders reports whether the step should be Compressed.
 func (c *StepChange) HasManyOrders() bool {
 	return slices.ContainsFunc(c.Positions, func(p *strategy.Position) bool { return len(p.Orders) >= manyOrders })
 }
-
-func isCompressed(c *StepChange) bool { return c != nil && c.Compressed }
 
 // deflate replaces the positions of a command's Compressed steps. Together, they may be no larger than those of any other command.
 func deflate(steps []*StepChange) error {

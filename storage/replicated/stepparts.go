@@ -136,5 +136,3 @@ func (c *StepChange) orderedPositions() (numbers []int64) {
 	}
 	return numbers
 }
-
-func hasParts(c *StepChange) bool { return c != nil && c.Parts > 0 }

@@ -31,8 +31,8 @@ func applyParts(t *testing.T, db *storage.DB, parts []*replicated.StepPart) {
 	for _, part := range parts {
 		c := replicated.Command{StepPart: part}
 		size := len(storagetest.Entry(t, 1, c).Data)
-		if r := storagetest.Apply(t, db, c); r.Err != nil || size > commandLimit || c.Version() != strategy.V16 {
-			t.Fatalf("part %d with %d bytes and version %d: %v", part.Number, size, c.Version(), r.Err)
+		if r := storagetest.Apply(t, db, c); r.Err != nil || size > commandLimit {
+			t.Fatalf("part %d with %d bytes: %v", part.Number, size, r.Err)
 		}
 	}
 }
@@ -58,8 +58,8 @@ func TestLargeStepTakesEffectAsAWhole(t *testing.T) {
 
 	applyParts(t, db, parts[len(parts)-1:])
 	mustStep(t, db, *last)
-	if stored := storagetest.Positions(t, db, "A"); len(stored) != 1500 || c.Version() != strategy.V16 {
-		t.Errorf("%d positions from a step of version %d, want 1500 and 16", len(stored), c.Version())
+	if stored := storagetest.Positions(t, db, "A"); len(stored) != 1500 {
+		t.Errorf("%d positions, want 1500", len(stored))
 	}
 	if bytes.Contains(storagetest.Snapshot(t, db), []byte("step part")) {
 		t.Error("the state still has parts")

@@ -113,10 +113,6 @@ func (c *UnclaimedChange) validate() error {
 
 func (c *UnclaimedChange) scope() Scope { return Scope{All: c.hasBaskets()} }
 
-func (c *UnclaimedChange) hasOwn() bool {
-	return slices.ContainsFunc(c.Coins, func(u UnclaimedCoins) bool { return !u.Own.IsZero() })
-}
-
 func (c *UnclaimedChange) hasBaskets() bool {
 	return slices.ContainsFunc(c.Coins, func(u UnclaimedCoins) bool { return len(u.Baskets) > 0 })
 }

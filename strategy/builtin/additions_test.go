@@ -11,13 +11,15 @@ import (
 
 // knownToOldest are the parameters of the release with strategy.Oldest, by strategy, and its exit settings.
 var knownToOldest = map[string]string{
-	"dca":       "safety_orders deviation step_scale volume_scale profit_target trail first_scale rsi_below rsi_period rsi_minutes",
-	"dca-short": "safety_orders deviation step_scale volume_scale profit_target trail first_scale rsi_below rsi_period rsi_minutes",
-	"grid":      "lower upper width levels buy_above spacing trail_up",
-	"naive":     "chunks buy_down_interval profit_target rebuy_interval min_distance",
-	"reversion": "minutes period buy_below sell_above",
-	"trend":     "minutes fast slow",
-	"":          "stop_loss trailing_stop trailing_from take_profit max_age pause buy_timeout max_losses loss_window loss_pause stop_price take_profit_price",
+	"dca":        "safety_orders deviation step_scale volume_scale profit_target trail first_scale rsi_below rsi_period rsi_minutes",
+	"dca-short":  "safety_orders deviation step_scale volume_scale profit_target trail first_scale rsi_below rsi_period rsi_minutes",
+	"grid":       "lower upper width levels buy_above spacing trail_up",
+	"grid-long":  "lower upper width levels spacing",
+	"grid-short": "lower upper width levels spacing",
+	"naive":      "chunks buy_down_interval profit_target rebuy_interval min_distance",
+	"reversion":  "minutes period buy_below sell_above",
+	"trend":      "minutes fast slow",
+	"":           "stop_loss trailing_stop trailing_from take_profit max_age pause buy_timeout max_losses loss_window loss_pause stop_price take_profit_price",
 }
 
 func TestAdditionsAreWhatThePreviousReleaseLacks(t *testing.T) {

@@ -21,7 +21,6 @@ const (
 
 // earmark is what a book knows about its strategy.Totals.Earmark.
 type earmark struct {
-	allowed func() bool     // see LiveConfig.Earmarks
 	setAt   exchange.Micros // when this owner has set it; 0: it is an earlier owner's
 	expires exchange.Micros // the end of earmarkGrace, or 0 if that has not begun
 }
@@ -29,9 +28,6 @@ type earmark struct {
 // earmarkBuys earmarks the money of the limit buy orders, and reports whether they may be cancelled now.
 func (b *Book) earmarkBuys() bool {
 	e, totals := &b.earmark, &b.ledger.state.Totals
-	if e.allowed == nil || !e.allowed() {
-		return true
-	}
 	if amount := b.inLimitBuys(); amount.GreaterThan(totals.Earmark) {
 		totals.Earmark = amount
 		b.ledger.saveState()

@@ -19,7 +19,7 @@ func TestWhyNamesTheBooksBlockers(t *testing.T) {
 	sent := func(d *driver) { d.trade(1, "1"); d.drain() }
 	for want, cause := range map[string]func(*driver){
 		"price no trade has arrived":            func(*driver) {},
-		"node its node is shutting down":        func(d *driver) { sent(d); d.Leave(d.now) },
+		"node its node is shutting down":        func(d *driver) { sent(d); d.Leave(d.now); d.drain(); d.Leave(d.now) },
 		"slot its basket has its maximum":       func(d *driver) { d.SetConditions(d.now, strategy.Conditions{BasketFull: true}); sent(d) },
 		"order its next order waits":            func(d *driver) { d.busy = true; sent(d) },
 		"order cannot buy: budget":              func(d *driver) { d.set(func(s *strategy.Settings) { s.Budget = amount("10") }); sent(d) },

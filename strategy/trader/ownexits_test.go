@@ -110,6 +110,10 @@ func TestLastNodeCancelsBuyOrdersWithAnOwnStop(t *testing.T) {
 	d.want("commit", "send 0-0-b0-1")
 	d.accepted("0-0-b0-1")
 	if d.Leave(d.now) {
+		t.Error("the book has left before it has earmarked the order's money")
+	}
+	d.want("commit")
+	if d.Leave(d.now) {
 		t.Error("the book has left with an open buy order")
 	}
 	d.want("cancel 0-0-b0-1")

@@ -107,10 +107,6 @@ func (st *Settings) resolveTakeProfit(ctx context.Context, symbol string, change
 	if !hasPositions {
 		return change, nil
 	}
-	if err := st.member.CheckKnown(strategy.DealsRetargeted.Since()); err != nil {
-		return nil, fmt.Errorf("a take_profit for open positions is new in this release; --set profit_target=%s%% changes later ones: %w",
-			target.Shift(2), err)
-	}
 	until := (st.exchangeTime()/exchange.Second + 1) * exchange.Second // so that the symbols of a request share a command
 	return withField(change, "deal_target", encode(strategy.DealTarget{Until: until, Profit: target})), nil
 }

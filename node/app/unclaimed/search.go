@@ -13,7 +13,6 @@ import (
 	"hedgehog/exchange/decimal"
 	"hedgehog/storage"
 	"hedgehog/storage/replicated"
-	"hedgehog/strategy"
 	"hedgehog/strategy/trader"
 )
 
@@ -28,7 +27,6 @@ const (
 type Cluster interface {
 	Cluster() (id string, generation int64)
 	Changed() <-chan struct{}
-	CheckKnown(strategy.ClusterVersion) error
 	Change(context.Context, replicated.Command) (replicated.Result, error)
 }
 
@@ -211,9 +209,6 @@ func (s *Search) addSymbol(ctx context.Context, change *replicated.UnclaimedChan
 			return now, err
 		}
 		l.Own = decimal.Max(l.Own, coins.Own) // once a book has recovered, its orders no longer show that
-		if s.cluster.CheckKnown(strategy.OwnCoinsAdopted.Since()) != nil {
-			l.Own = decimal.Zero
-		}
 		if !l.matters(rules) {
 			if listed {
 				change.Ended = append(change.Ended, rules.Name)

@@ -15,9 +15,8 @@ import (
 // restoredCluster is in its second generation, and accepts every change.
 type restoredCluster struct{}
 
-func (restoredCluster) Cluster() (string, int64)                 { return "cluster", 2 }
-func (restoredCluster) Changed() <-chan struct{}                 { return nil }
-func (restoredCluster) CheckKnown(strategy.ClusterVersion) error { return nil }
+func (restoredCluster) Cluster() (string, int64) { return "cluster", 2 }
+func (restoredCluster) Changed() <-chan struct{} { return nil }
 func (restoredCluster) Change(context.Context, replicated.Command) (replicated.Result, error) {
 	return replicated.Result{}, nil
 }
