@@ -100,7 +100,7 @@ type ClusterNode struct {
 	State         NodeState       `json:"state"`
 	Role          RaftRole        `json:"role"`
 	Version       string          `json:"version"`
-	Release       string          `json:"release,omitempty"` // such as 0.15, if the version names the commit of the last release
+	Release       string          `json:"release,omitempty"` // such as 0.16, if the version names the commit of the last release
 	Zone          string          `json:"zone,omitempty"`
 	Weight        int             `json:"weight"`
 	Draining      bool            `json:"draining"`

@@ -29,6 +29,27 @@ func (c *cluster) restingOrders() []string {
 	return slices.Sorted(maps.Values(open))
 }
 
+// dealPlans describes the plan of each open deal, by symbol.
+func (c *cluster) dealPlans() map[string]string {
+	plans := make(map[string]string)
+	for _, p := range c.positions(false) {
+		if p.Deal != nil {
+			plans[p.Symbol] = fmt.Sprintf("%+v", *p.Deal)
+		}
+	}
+	return plans
+}
+
+// awaitNewVersion waits until the leader has raised the cluster's version to that of this release.
+func (c *cluster) awaitNewVersion() {
+	c.t.Helper()
+	eventually(c.t, "the new cluster version", func() bool {
+		return slices.ContainsFunc(c.running(), func(m *member) bool {
+			return len(m.logged("the cluster has been upgraded", time.Time{})) > 0
+		})
+	})
+}
+
 // The orders are far from the price, so none of them fills. Both strategies have lost before the upgrade, by the high fees of one sale.
 func TestReleasedDealsAndGridsKeepTheirOrdersThroughAnUpgrade(t *testing.T) {
 	if *releasedProgram == "" {
@@ -57,7 +78,10 @@ func TestReleasedDealsAndGridsKeepTheirOrdersThroughAnUpgrade(t *testing.T) {
 	eventually(t, "all orders", func() bool { return len(c.restingOrders()) == 6*len(c.symbols) })
 	want := c.restingOrders()
 
-	hasDeal := func(p *api.Position) bool { return p.Deal != nil }
+	plans := c.dealPlans()
+	if len(plans) != len(symbols) {
+		t.Fatalf("deals %q, want one in each symbol", plans)
+	}
 	wantSame := func(when string) {
 		t.Helper()
 		now := time.Now()
@@ -66,11 +90,11 @@ func TestReleasedDealsAndGridsKeepTheirOrdersThroughAnUpgrade(t *testing.T) {
 		if got := c.restingOrders(); !slices.Equal(got, want) {
 			t.Fatalf("%s, the orders are %q, want %q", when, got, want)
 		}
+		if got := c.dealPlans(); !maps.Equal(got, plans) {
+			t.Fatalf("%s, the deals are %q, want %q", when, got, plans)
+		}
 	}
 	for _, name := range []string{"n1", "n2", "n3"} {
-		if slices.ContainsFunc(c.positions(false), hasDeal) {
-			t.Fatalf("a position has a deal before the upgrade of %s, which could not read it", name)
-		}
 		c.stop(name)
 		c.members[name].at = environment{}
 		c.start(name)
@@ -78,9 +102,7 @@ func TestReleasedDealsAndGridsKeepTheirOrdersThroughAnUpgrade(t *testing.T) {
 		c.ask(c.members[name], append([]string{"cluster", "pin", "--node", name, "--wait"}, c.symbols...)...)
 		wantSame("after the upgrade of " + name)
 	}
-	eventually(t, "the deals", func() bool {
-		return !slices.ContainsFunc(c.positions(false), func(p *api.Position) bool { return p.Book == "dca" && !hasDeal(p) })
-	})
+	c.awaitNewVersion()
 	c.command("trade", "settings", c.symbols[0], "--book", "dca", "--budget", "900", "--set", "deviation=7%")
 	run("trade finish --book dca")
 	wantSame("after new settings")

@@ -99,9 +99,7 @@ func (c *cluster) upgradeWithoutTrades() {
 	c.t.Helper()
 	before, want := c.entries(), c.restingOrders()
 	c.followUpgrade("n1", environment{}, ownVersion, func(*member) {})
-	eventually(c.t, "the deals that only an upgraded cluster stores", func() bool {
-		return slices.ContainsFunc(c.positions(false), func(p *api.Position) bool { return p.Deal != nil })
-	})
+	c.awaitNewVersion()
 	upgraded := time.Now()
 	c.awaitTrading(c.symbols...)
 	c.awaitNewTrades(upgraded)

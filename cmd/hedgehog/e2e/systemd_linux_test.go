@@ -144,9 +144,7 @@ func TestServiceUnderSystemd(t *testing.T) {
 	t.Log("install the release, set it up, and trade")
 	d.boot()
 	d.install("/opt/released.deb", s)
-	released := slices.Concat([]turn{{"Exchange", "1"}, {"Money", "3"}}, binanceKey, s.alertTurns(), liveBudget,
-		[]turn{{`daily loss of \[25\]`, ""}}, liveWords) // the release proposes a lower limit than liveTurns expects
-	token := strings.TrimSpace(s.setup(d.terminals, released...).finish(0, `hh_\S+\s`))
+	token := strings.TrimSpace(s.setup(d.terminals, s.liveTurns()...).finish(0, `hh_\S+\s`))
 	d.buyOnce("XRPUSDT")
 	awaitFill("XRPUSDT", "BUY")
 

@@ -123,19 +123,19 @@ func TestUpgradeKeepsTheQuorum(t *testing.T) {
 }
 
 func TestUpgradeRefusesTooLargeAStep(t *testing.T) {
-	const tooOld = " runs 0.14.0, which cannot share a cluster with 0.16.0: stop all nodes, install 0.16.0 on each, and start them again"
+	const tooOld = " runs 0.15.0, which cannot share a cluster with 0.17.0: stop all nodes, install 0.17.0 on each, and start them again"
 	for _, test := range []struct {
 		name, to string
 		versions []string // the first node leads
 		refusal  string   // empty if the upgrade must succeed
 	}{
-		{"all are too old", "0.16.0", []string{"0.14.0", "0.14.0", "0.14.0"}, "n1" + tooOld},
-		{"one is too old", "0.16.0", []string{"0.15.0", "0.15.0", "0.14.0"}, "n3" + tooOld},
-		{"one was upgraded too far", "0.16.0", []string{"0.14.0", "0.16.0", "0.14.0"}, "n1" + tooOld},
-		{"a single node", "0.16.0", []string{"0.14.0"}, "n1" + tooOld},
-		{"through the last release", "0.15.0", []string{"0.14.0", "0.14.0", "0.14.0"}, ""},
-		{"from the last release", "0.16.0", []string{"0.15.0", "0.15.0", "0.15.0"}, ""},
-		{"one was left behind", "0.16.0", []string{"0.16.0", "0.16.0", "0.14.0"}, ""},
+		{"all are too old", "0.17.0", []string{"0.15.0", "0.15.0", "0.15.0"}, "n1" + tooOld},
+		{"one is too old", "0.17.0", []string{"0.16.0", "0.16.0", "0.15.0"}, "n3" + tooOld},
+		{"one was upgraded too far", "0.17.0", []string{"0.15.0", "0.17.0", "0.15.0"}, "n1" + tooOld},
+		{"a single node", "0.17.0", []string{"0.15.0"}, "n1" + tooOld},
+		{"through the last release", "0.16.0", []string{"0.15.0", "0.15.0", "0.15.0"}, ""},
+		{"from the last release", "0.17.0", []string{"0.16.0", "0.16.0", "0.16.0"}, ""},
+		{"one was left behind", "0.17.0", []string{"0.17.0", "0.17.0", "0.15.0"}, ""},
 	} {
 		t.Run(test.name, func(t *testing.T) {
 			node := commandtest.NewCluster(t)
@@ -174,28 +174,28 @@ func TestUpgradeGoesByTheNumberOfTheLastRelease(t *testing.T) {
 	node := commandtest.NewCluster(t)
 	node.Symbols, node.Plan = nil, api.Plan{}
 	for i := range node.Status.Nodes {
-		node.Status.Nodes[i].Version = "0.15.0-dev.20270105120000-39122b1"
+		node.Status.Nodes[i].Version = "0.16.0-dev.20270105120000-25d8b00"
 	}
 	r := programtest.Run(t.Context(), "cluster", "status", "--node", node.URL)
-	if !strings.Contains(r.Stdout, " 0.15 ") || strings.Contains(r.Stdout, "39122b1") {
-		t.Errorf("status does not show release 0.15 by its number:\n%s%s", r.Stdout, r.Stderr)
+	if !strings.Contains(r.Stdout, " 0.16 ") || strings.Contains(r.Stdout, "25d8b00") {
+		t.Errorf("status does not show release 0.16 by its number:\n%s%s", r.Stdout, r.Stderr)
 	}
-	r = programtest.Run(t.Context(), "cluster", "upgrade", "--to", "0.15", "--yes", "--node", node.URL)
-	if r.Stdout != "All nodes run 0.15.\n" {
+	r = programtest.Run(t.Context(), "cluster", "upgrade", "--to", "0.16", "--yes", "--node", node.URL)
+	if r.Stdout != "All nodes run 0.16.\n" {
 		t.Errorf("upgrade to the nodes' own release: output %q, errors %q", r.Stdout, r.Stderr)
 	}
 
 	node = commandtest.NewCluster(t)
 	node.Symbols, node.Plan = nil, api.Plan{}
 	for i := range node.Status.Nodes {
-		node.Status.Nodes[i].Version = "0.15.0-dev.20270105120000-39122b1"
+		node.Status.Nodes[i].Version = "0.16.0-dev.20270105120000-25d8b00"
 	}
 	for range 100 {
-		node.Later = append(node.Later, install("0.16.0"))
+		node.Later = append(node.Later, install("0.17.0"))
 	}
-	r = programtest.Run(t.Context(), "cluster", "upgrade", "--to", "0.16", "--yes", "--node", node.URL)
-	if !strings.HasSuffix(r.Stdout, "All nodes run 0.16.\n") {
-		t.Errorf("upgrade to 0.16.0 as 0.16: output %q, errors %q", r.Stdout, r.Stderr)
+	r = programtest.Run(t.Context(), "cluster", "upgrade", "--to", "0.17", "--yes", "--node", node.URL)
+	if !strings.HasSuffix(r.Stdout, "All nodes run 0.17.\n") {
+		t.Errorf("upgrade to 0.17.0 as 0.17: output %q, errors %q", r.Stdout, r.Stderr)
 	}
 }
 
@@ -206,7 +206,7 @@ func TestUpgradeRefusesWhatIsNoVersion(t *testing.T) {
 		programtest.CheckFailureContains(t, r, program.ExitUsage, "want a version such as")
 	}
 	for _, to := range []string{
-		"39122b1", "0.10.0-dev", "0.10.0-dev.20261227093000-0123456+dirty", "0.0.0-20261226075557-520b5dbf5489", "1.0.0-rc.1",
+		"25d8b00", "0.10.0-dev", "0.10.0-dev.20261227093000-0123456+dirty", "0.0.0-20261226075557-520b5dbf5489", "1.0.0-rc.1",
 	} {
 		for i := range node.Status.Nodes {
 			node.Status.Nodes[i].Version = to

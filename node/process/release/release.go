@@ -10,11 +10,11 @@ import (
 
 const (
 	// next is the version that the next release will have.
-	next = "0.16.0"
+	next = "0.17.0"
 	// Last is the number of the last release, the only earlier one whose nodes can share a cluster with this one.
-	Last = "0.15"
+	Last = "0.16"
 	// lastCommit has the first seven digits of its commit.
-	lastCommit = "39122b1"
+	lastCommit = "25d8b00"
 )
 
 // Version returns the version of a build, given the one that Go has recorded for its module. A tag such as v0.5.0
@@ -36,7 +36,7 @@ func Version(moduleVersion string) string {
 	return version
 }
 
-// Number returns Last if the version ends with the commit of that release, as 0.15.0-dev.20270105120000-39122b1 does.
+// Number returns Last if the version ends with the commit of that release, as 0.16.0-dev.20270105120000-25d8b00 does.
 // It returns "" for other versions, and for builds of modified sources.
 func Number(version string) string {
 	if strings.Contains(version, "+") || commit(version) != lastCommit {
