@@ -155,7 +155,7 @@ func (n *Node) buildTrading(p *components) {
 		RecvWindow: c.recvWindow(), SendTimeout: cmp.Or(n.env.SendTimeout, c.sendTimeout()),
 		SlowStep: c.slowStep(), RecoverAfter: n.recoverAfter(), Announced: p.claim.Announced(), Now: n.env.Now,
 		DB: db, Client: client, Member: p.member, Symbols: p.symbols, Bus: p.events, Metrics: p.metrics, Log: log,
-		ExchangeTime: p.exchangeTime, StaggerStep: n.env.StaggerStep, AwaitTurn: n.env.AwaitTurn,
+		ExchangeTime: p.exchangeTime, StaggerStep: n.env.StaggerStep, AwaitTurn: n.env.AwaitTurn, InspectBook: n.env.InspectBook,
 	}
 	if p.watcher != nil {
 		config.KeyRejected = p.watcher.Recheck

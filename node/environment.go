@@ -16,6 +16,7 @@ import (
 	"hedgehog/exchange"
 	"hedgehog/node/member"
 	"hedgehog/node/process/logqueue"
+	"hedgehog/strategy/trader"
 )
 
 // Environment is a node's access to the clock, the network and the disk. DefaultEnvironment returns the usual
@@ -56,6 +57,8 @@ type Environment struct {
 	// same instant, such as orders that a rate limit refuses, so the simulation blocks them to get a repeatable order. The start of a
 	// trader or of a symbol's stream has the number 0.
 	AwaitTurn func(name string, call int)
+	// InspectBook, unless it is nil, is called by a trader after each event, so that the simulation can check the book.
+	InspectBook func(trader.Live)
 }
 
 // DefaultEnvironment returns the environment with the system's clock, network and disk.

@@ -159,6 +159,7 @@ func (inc *incarnation) environment() node.Environment {
 		WatermarkAge: watermarkAge,
 		StaggerStep:  func(place int) { time.Sleep(time.Duration(place)) },
 		AwaitTurn:    func(book string, call int) { w.turns.await(m.name+" "+book, call) },
+		InspectBook:  w.checkNextAttempt,
 		Environment: member.Environment{
 			Now: m.now,
 			OpenPort: func(context.Context, member.Config, time.Time, *slog.Logger) (member.Port, error) {

@@ -125,11 +125,11 @@ func expectedRules() []checkertest.Rule {
 	case *pairs, *aimed: // a cell fails by itself unless it is triggered, and aimed faults have their mutants
 		return nil
 	case *lasting:
-		return []checkertest.Rule{"sold", "sold-or-told", "shown-unprotected", "no-buy-orders", "no-false-alarm"}
+		return []checkertest.Rule{"sold", "sold-or-told", "shown-unprotected", "no-buy-orders", "no-false-alarm", nextAttempt}
 	case *withSignals:
 		return []checkertest.Rule{"executed-once", "signal-ends", "within-cash", "stays-out", "reaches-weights", "traded-adds-up"}
 	default:
-		return append(checkertest.Rules(), "protected", "no-buy-orders", "no-false-alarm", "one-writer", "sellable", refusalCounts)
+		return append(checkertest.Rules(), "protected", "no-buy-orders", "no-false-alarm", "one-writer", "sellable", refusalCounts, nextAttempt)
 	}
 }
 

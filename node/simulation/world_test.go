@@ -44,6 +44,8 @@ type world struct {
 	history  checkertest.History
 	sending  map[requestKind]chan string // each is offered the name of a node that is about to send such a request to the exchange
 
+	forgotExit sync.Once // see checkNextAttempt
+
 	// These are set before the nodes start.
 	backups   bool               // the nodes write backups
 	configure func(*node.Config) // may be nil

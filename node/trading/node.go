@@ -11,6 +11,7 @@ import (
 	"hedgehog/node/process/metrics"
 	"hedgehog/node/trading/symbols"
 	"hedgehog/storage"
+	"hedgehog/strategy/trader"
 )
 
 // Node has the settings and the parts of the node on which books run.
@@ -41,6 +42,8 @@ type Node struct {
 	StaggerStep func(place int)
 	// AwaitTurn is node.Environment.AwaitTurn.
 	AwaitTurn func(book string, call int)
+	// InspectBook is node.Environment.InspectBook.
+	InspectBook func(trader.Live)
 
 	DB      *storage.DB
 	Client  exchange.Client

@@ -12,6 +12,43 @@ import (
 // Manual orders are not repeated, and a portfolio's tasks are stored anyway. A grid's sale follows from the price, so it ends
 // when the price returns.
 
+// continueSales takes the next step of every sale that is decided: an exit, a due sale of the strategy, or a user's part.
+// Every event ends with it, so code that ends a delay cannot leave such a sale without its next attempt.
+func (pl *planner) continueSales() {
+	for i := 0; i < len(pl.ledger.positions.open); {
+		p := pl.ledger.positions.open[i]
+		if p.changeWaits && pl.executor.allCommitted() { // before that, nothing could replace a cancelled order
+			p.changeWaits = false
+		}
+		if p.closing() && pl.tick != 0 {
+			pl.continueSale(p)
+		}
+		if p.End == 0 { // otherwise the next position has taken its place
+			i++
+		}
+	}
+}
+
+// continueSale is continueSales for a position that is closing.
+func (pl *planner) continueSale(p *position) {
+	pl.sellPart(p)
+	switch {
+	case pl.hasSaleTimer(p), !p.Held.IsPositive():
+	case p.Exit != "":
+		pl.exit(p)
+	case !p.awaitsAnswer():
+		pl.dropDone(p)
+		for _, t := range dueTargets(p) { // sellDue would also cancel the other orders of the plan
+			pl.place(p, &t)
+		}
+	}
+}
+
+// hasSaleTimer reports whether the end of a delay will cause an event, in which the position's sale is tried again.
+func (pl *planner) hasSaleTimer(p *position) bool {
+	return pl.executor.backoff.scheduled(Operation{p.Lot, Selling})
+}
+
 // keepDue stores the market sales among the targets of a position. It returns the targets, or the due sales alone if the
 // targets lack one of them.
 func (pl *planner) keepDue(p *position, targets []strategy.TargetOrder) []strategy.TargetOrder {

@@ -10,21 +10,6 @@ import (
 
 // A user's part is sold beside the strategy's plan, and without the strategy. Limit sales give up only the coins that it needs.
 
-// continueSales carries out the decisions that the log has taken. Before that, nothing could replace a cancelled order.
-func (pl *planner) continueSales() {
-	for _, p := range pl.ledger.positions.open {
-		if p.changeWaits && pl.executor.allCommitted() {
-			p.changeWaits = false
-			if p.Exit != "" && p.has(isLiveStop) {
-				pl.exit(p)
-			}
-		}
-		if p.SellsPart() { // this test is inlined
-			pl.sellPart(p)
-		}
-	}
-}
-
 // sellPart takes the next step of a user's part: it cancels the buy orders, shrinks the highest limit sale, or sells.
 func (pl *planner) sellPart(p *position) {
 	if !p.SellsPart() || p.changeWaits || p.Exit != "" || pl.tick == 0 {

@@ -102,3 +102,40 @@ func TestExitIsRetriedAsSoonAsTheRateLimitHasRoom(t *testing.T) {
 		b.wait(1)
 	}
 }
+
+// The delay of a failed exit is its only timer, and trades are skipped meanwhile.
+func TestFailedExitIsRepeatedWhateverEndsItsDelay(t *testing.T) {
+	const later = 10 * second
+	endings := map[string]func(*driver){
+		"new share of the basket": func(d *driver) { d.set(func(s *strategy.Settings) { s.Budget = s.Budget.Sub(amount("10")) }) },
+		"decision before the timer": func(d *driver) {
+			d.now += later
+			d.SetCoins(d.now, false)
+		},
+		"silent stream": func(d *driver) {
+			d.now += later
+			d.Quote(d.now, d.now, exchange.MustParseUnits("1"))
+			d.Silence(d.now, d.now)
+		},
+	}
+	for name, endDelay := range endings {
+		t.Run(name, func(t *testing.T) {
+			d := driveInBasket(t, func(in *strategy.Input) []strategy.TargetOrder {
+				return []strategy.TargetOrder{{Side: exchange.Buy, Spend: amount("100")}}
+			})
+			d.trade(1, "1")
+			d.want("commit", "send "+entryID)
+			d.executes(entryID, "1")
+			if err := d.ClosePosition(d.now, 0); err != nil {
+				t.Fatal(err)
+			}
+			if sent := d.failSends(exchange.ErrRateLimited); sent != 1 {
+				t.Fatalf("it sends %d orders, want the exit", sent)
+			}
+			endDelay(d)
+			if sent := d.failSends(exchange.ErrRateLimited); sent != 1 {
+				t.Errorf("it sends %d orders after the delay has ended, want the exit", sent)
+			}
+		})
+	}
+}
