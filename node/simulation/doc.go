@@ -46,6 +46,8 @@
 // run without a process of their own. TLS, the libraries for Raft and gossip, and the operating system are not covered; the fault
 // tests with real processes in cmd/hedgehog/e2e cover them.
 //
+// In every kind of run, the rule next-attempt (due_test.go) looks at each book after each of its events.
+//
 // In half of the seeds, the account has other coins of each symbol, which no book may sell.
 //
 // A run counts each rule's checks and exemptions. From 40 seeds on, it fails if a rule never applied; from 100 on, also if stop
