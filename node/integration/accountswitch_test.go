@@ -13,6 +13,7 @@ import (
 	"hedgehog/exchange"
 	"hedgehog/exchange/binance"
 	"hedgehog/exchange/decimal"
+	"hedgehog/exchange/exchangetest"
 	"hedgehog/exchange/okx"
 	"hedgehog/exchange/sim"
 	"hedgehog/exchange/sim/binanceserver"
@@ -47,7 +48,7 @@ func (v venue) serve(t *testing.T) func(*node.Config) { return v.serveWithJourna
 func (v venue) serveWithJournal(t *testing.T, record func(sim.JournalEntry)) func(*node.Config) {
 	var at exchange.Config
 	if v.name != "sim" {
-		config := sim.DefaultConfig(simulatedInfo(t, "XRPUSDT"))
+		config := sim.DefaultConfig(exchangetest.RealMarket(t, "XRPUSDT"))
 		config.OnJournalEntry = record
 		m := serveExchange(t, config)
 		trade := func() { m.trade(t, time.Now().Unix(), "0.5") }

@@ -9,6 +9,7 @@ import (
 
 	"hedgehog/exchange"
 	"hedgehog/exchange/decimal"
+	"hedgehog/exchange/exchangetest"
 	"hedgehog/exchange/sim"
 	"hedgehog/node"
 	"hedgehog/storage/storagetest"
@@ -31,7 +32,7 @@ type balancesTest struct {
 func startBalancesTest(t *testing.T, money int64, symbols ...string) *balancesTest {
 	b := &balancesTest{t: t, symbols: symbols, dir: storagetest.Dir(t), route: newExchangeRoute(networkOf(t))}
 	t.Cleanup(b.route.CloseIdleConnections)
-	config := sim.DefaultConfig(simulatedInfo(t, append(symbols, "SOLUSDT")...))
+	config := sim.DefaultConfig(exchangetest.RealMarket(t, append(symbols, "SOLUSDT")...))
 	config.Balances = map[string]decimal.Decimal{"USDT": decimal.New(money, 0), "SOL": decimal.New(500, 0)}
 	config.OnJournalEntry = func(e sim.JournalEntry) {
 		if e.Event == sim.JournalOrder && e.Side == exchange.Buy {

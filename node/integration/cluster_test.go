@@ -17,6 +17,7 @@ import (
 	"hedgehog/cluster/peer"
 	"hedgehog/exchange"
 	"hedgehog/exchange/decimal"
+	"hedgehog/exchange/exchangetest"
 	"hedgehog/exchange/sim"
 	"hedgehog/node"
 	"hedgehog/node/api"
@@ -28,21 +29,7 @@ import (
 // newActiveExchange serves an exchange with trades at random-walk prices for the symbols.
 func newActiveExchange(t *testing.T, symbols ...string) *testExchange {
 	t.Helper()
-	return randomWalkExchange(t, simulatedInfo(t, symbols...), symbols...)
-}
-
-// simulatedInfo returns the simulated exchange's rules for the symbols.
-func simulatedInfo(t testing.TB, symbols ...string) exchange.ExchangeInfo {
-	t.Helper()
-	var rules []exchange.Symbol
-	for _, name := range symbols {
-		s, err := sim.SymbolFor(name)
-		if err != nil {
-			t.Fatal(err)
-		}
-		rules = append(rules, s)
-	}
-	return sim.InfoFor(rules)
+	return randomWalkExchange(t, exchangetest.RealMarket(t, symbols...), symbols...)
 }
 
 // randomWalkExchange serves an exchange with that info, and trades at random-walk prices for

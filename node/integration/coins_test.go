@@ -12,6 +12,7 @@ import (
 
 	"hedgehog/exchange"
 	"hedgehog/exchange/decimal"
+	"hedgehog/exchange/exchangetest"
 	"hedgehog/exchange/sim"
 	"hedgehog/node"
 	"hedgehog/node/api"
@@ -56,7 +57,7 @@ type coinsTest struct {
 }
 
 func startCoinsTest(t *testing.T) *coinsTest {
-	config := sim.DefaultConfig(simulatedInfo(t, "XRPUSDT", "BNBUSDT"))
+	config := sim.DefaultConfig(exchangetest.RealMarket(t, "XRPUSDT", "BNBUSDT"))
 	config.Balances = map[string]decimal.Decimal{"USDT": decimal.New(100_000, 0)}
 	m, env, route := serveExchange(t, config), environment(t), newExchangeRoute(networkOf(t))
 	c := &coinsTest{t: t, engine: m.engine, route: earnRoute{RoundTripper: route}}

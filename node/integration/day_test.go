@@ -37,11 +37,7 @@ func newReplayingExchange(t *testing.T) *testExchange {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { _ = day.Close() })
-	rules, err := sim.SymbolFor(dumpSymbol)
-	if err != nil {
-		t.Fatal(err)
-	}
-	config := sim.DefaultConfig(sim.InfoFor([]exchange.Symbol{rules}))
+	config := sim.DefaultConfig(exchangetest.RealMarket(t, dumpSymbol))
 	config.Journal = filepath.Join(t.TempDir(), "journal.jsonl")
 	m := serveExchange(t, config)
 	pace := sim.DefaultReplay(dumpSymbol)

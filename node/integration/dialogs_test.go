@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"hedgehog/exchange"
+	"hedgehog/exchange/exchangetest"
 	"hedgehog/exchange/sim"
 	"hedgehog/node"
 	"hedgehog/node/api"
@@ -59,7 +60,7 @@ func TestADialogDoesWhatItLastShowedOrNothing(t *testing.T) {
 	for _, coin := range strings.Fields("AAA BBB CCC DDD EEE FFF GGG HHH") {
 		symbols = append(symbols, coin+"USDT")
 	}
-	config := sim.DefaultConfig(simulatedInfo(t, symbols...))
+	config := sim.DefaultConfig(exchangetest.RealMarket(t, symbols...))
 	config.Journal = filepath.Join(t.TempDir(), "journal.jsonl")
 	m := serveExchange(t, config)
 	control := steerPrices(t, m, symbols)

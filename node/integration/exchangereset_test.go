@@ -11,6 +11,7 @@ import (
 
 	"hedgehog/exchange"
 	"hedgehog/exchange/binance"
+	"hedgehog/exchange/exchangetest"
 	"hedgehog/exchange/sim"
 	"hedgehog/exchange/sim/binanceserver"
 	"hedgehog/node"
@@ -38,13 +39,7 @@ func keepPort(t *testing.T) (listen func() net.Listener) {
 // 10 ms, with rising ids from id and times 20 seconds apart, until stop is called.
 func serveNewExchange(t *testing.T, listener net.Listener, id int64, at time.Time) (engine *sim.Engine, url string, stop func()) {
 	t.Helper()
-	rules, err := sim.SymbolFor("XRPUSDT")
-	if err != nil {
-		t.Fatal(err)
-	}
-	if engine, err = sim.New(sim.DefaultConfig(sim.InfoFor([]exchange.Symbol{rules}))); err != nil {
-		t.Fatal(err)
-	}
+	engine = orFail(sim.New(sim.DefaultConfig(exchangetest.RealMarket(t, "XRPUSDT"))))(t)
 	front, err := binanceserver.New(binanceserver.DefaultConfig(), engine, discardLog())
 	if err != nil {
 		t.Fatal(err)

@@ -15,6 +15,7 @@ import (
 
 	"hedgehog/exchange"
 	"hedgehog/exchange/decimal"
+	"hedgehog/exchange/exchangetest"
 	"hedgehog/exchange/sim"
 	"hedgehog/exchange/sim/binanceserver"
 	"hedgehog/exchange/sim/line"
@@ -69,7 +70,7 @@ func newFarRunAt(t *testing.T, protocol string, symbols, perSecond int, price in
 		}
 		r.listed, r.symbols = append(r.listed, listed), append(r.symbols, name)
 	}
-	config := sim.DefaultConfig(simulatedInfo(t, r.listed...))
+	config := sim.DefaultConfig(exchangetest.RealMarket(t, r.listed...))
 	config.Netting, config.OnJournalEntry = futures, r.record
 	front := binanceserver.DefaultConfig()
 	for _, limits := range [][]exchange.RateLimit{config.Info.RateLimits, front.FuturesLimits} {

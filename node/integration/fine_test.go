@@ -3,6 +3,7 @@ package integration_test
 import (
 	"testing"
 
+	"hedgehog/exchange/exchangetest"
 	"hedgehog/exchange/sim"
 	"hedgehog/exchange/sim/okxserver"
 	"hedgehog/node"
@@ -12,7 +13,7 @@ import (
 func TestSymbolWithMoreThanEightPlacesStartsInEverySpelling(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		const fine = "BABYDOGE-USDT"
-		address := serveOKX(t, okxserver.DefaultConfig(), sim.DefaultConfig(simulatedInfo(t, "XRPUSDT", "BABYDOGEUSDT")))
+		address := serveOKX(t, okxserver.DefaultConfig(), sim.DefaultConfig(exchangetest.RealMarket(t, "XRPUSDT", "BABYDOGEUSDT")))
 		n := startNode(t, func(c *node.Config) { c.Exchange = "okx+" + address })
 		for _, spelling := range []string{fine, "babydoge/usdt", "babydogeusdt"} {
 			if s, err := n.Change(t.Context(), spelling, api.Change{Streaming: new(true)}); err != nil || s.Symbol != fine {

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"hedgehog/exchange"
+	"hedgehog/exchange/exchangetest"
 	"hedgehog/exchange/sim"
 	"hedgehog/node"
 	"hedgehog/node/api"
@@ -220,7 +221,7 @@ func TestResumedHaltDoesNotReturnWithAnOldNode(t *testing.T) {
 
 func TestHaltStaysInItsCluster(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
-		c := startCluster(t, serveExchange(t, sim.DefaultConfig(simulatedInfo(t, "XRPUSDT"))), "n1")
+		c := startCluster(t, serveExchange(t, sim.DefaultConfig(exchangetest.RealMarket(t, "XRPUSDT"))), "n1")
 		if _, err := c.any().Halt(t.Context(), api.Halt{Level: strategy.HaltBuying}); err != nil {
 			t.Fatal(err)
 		}

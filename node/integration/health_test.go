@@ -24,6 +24,7 @@ import (
 	"hedgehog/data/collector"
 	"hedgehog/exchange"
 	"hedgehog/exchange/decimal"
+	"hedgehog/exchange/exchangetest"
 	"hedgehog/exchange/sim"
 	"hedgehog/node"
 	"hedgehog/node/api"
@@ -60,7 +61,7 @@ type nodeFaults struct {
 // startFaultyCluster returns a cluster that has streamed and stored the symbols for a while. n1 leads.
 func startFaultyCluster(t *testing.T, symbols ...string) *faultyCluster {
 	t.Helper()
-	config := sim.DefaultConfig(simulatedInfo(t, threeSymbols...))
+	config := sim.DefaultConfig(exchangetest.RealMarket(t, threeSymbols...))
 	config.Journal = filepath.Join(t.TempDir(), "journal")
 	c := &faultyCluster{startClusterWith(t, serveExchange(t, config), func(c *node.Config) { c.Profile = "lan" }), make(map[string]*nodeFaults)}
 	for _, name := range []string{"n1", "n2", "n3"} {

@@ -17,6 +17,7 @@ import (
 
 	"hedgehog/exchange"
 	"hedgehog/exchange/decimal"
+	"hedgehog/exchange/exchangetest"
 	"hedgehog/exchange/sim"
 	"hedgehog/node"
 	"hedgehog/node/api"
@@ -45,7 +46,7 @@ type ledgerRun struct {
 
 func startLedgerRun(t *testing.T) *ledgerRun {
 	r := &ledgerRun{T: t, price: 0.5e8, quantity: 30e8, closes: make(map[exchange.Micros]float64)}
-	config := sim.DefaultConfig(simulatedInfo(t, "XRPUSDT", "XRPETH", "BNBUSDT"))
+	config := sim.DefaultConfig(exchangetest.RealMarket(t, "XRPUSDT", "XRPETH", "BNBUSDT"))
 	config.PartialFills = true
 	config.Balances = map[string]decimal.Decimal{"USDT": decimal.New(100_000, 0), "ETH": decimal.New(10, 0), "BNB": decimal.New(10, 0)}
 	config.OnJournalEntry = func(e sim.JournalEntry) {

@@ -13,6 +13,7 @@ import (
 
 	"hedgehog/exchange"
 	"hedgehog/exchange/decimal"
+	"hedgehog/exchange/exchangetest"
 	"hedgehog/exchange/sim"
 	"hedgehog/node"
 	"hedgehog/node/api"
@@ -42,7 +43,7 @@ func startChartCluster(t *testing.T, suffix string, change api.BasketChange) *ch
 	for i := range chartSymbols {
 		c.symbols = append(c.symbols, fmt.Sprintf("S%cUSDT%s", 'A'+i, suffix))
 	}
-	config := sim.DefaultConfig(simulatedInfo(t, c.symbols...))
+	config := sim.DefaultConfig(exchangetest.RealMarket(t, c.symbols...))
 	config.Netting, config.OnJournalEntry = suffix != "", c.note
 	config.Balances = map[string]decimal.Decimal{"USDT": decimal.New(10_000, 0)}
 	m := serveExchange(t, config)

@@ -11,6 +11,7 @@ import (
 
 	"hedgehog/exchange"
 	"hedgehog/exchange/decimal"
+	"hedgehog/exchange/exchangetest"
 	"hedgehog/exchange/sim"
 	"hedgehog/node/api"
 )
@@ -218,10 +219,7 @@ func TestLossOfOneMemberResizedTheDealOfAnother(t *testing.T) {
 func TestBasketWaitsForTheShareThatAnotherDealUses(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		r := startProblemRun(t, problemCase{others: []string{"ADAUSDT"}})
-		for _, name := range []string{"XRPUSDT", "ADAUSDT"} {
-			s, err := r.exchange.engine.Symbol(name)
-			r.must(err)
-			s.Filters.AskMultiplierDown = decimal.New(2, -1) // room for the stops
+		for _, s := range exchangetest.WideMarket(t, "XRPUSDT", "ADAUSDT").Symbols { // room for the stops
 			r.must(r.exchange.engine.SetSymbol(s))
 		}
 		const trading = `{"strategy":"dca","budget":"208","stop_loss":"0.25","pause":"0s"}`

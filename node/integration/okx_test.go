@@ -9,6 +9,7 @@ import (
 
 	"hedgehog/exchange"
 	"hedgehog/exchange/decimal"
+	"hedgehog/exchange/exchangetest"
 	"hedgehog/exchange/sim"
 	"hedgehog/exchange/sim/okxserver"
 	"hedgehog/node"
@@ -29,7 +30,7 @@ func serveOKX(t *testing.T, front okxserver.Config, back sim.Config) string {
 
 func TestAccountAtOKXStartsOnlyWhatItMayTrade(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
-		front, back := okxserver.DefaultConfig(), sim.DefaultConfig(simulatedInfo(t, "XRPUSDT", "XRPEUR"))
+		front, back := okxserver.DefaultConfig(), sim.DefaultConfig(exchangetest.RealMarket(t, "XRPUSDT", "XRPEUR"))
 		front.QuoteAssets, back.Balances = []string{"EUR"}, map[string]decimal.Decimal{"EUR": decimal.NewFromInt(5000)}
 		address := serveOKX(t, front, back)
 		n := startNode(t, func(c *node.Config) { c.Exchange = "okx+" + address })
@@ -54,7 +55,7 @@ func TestAccountAtOKXStartsOnlyWhatItMayTrade(t *testing.T) {
 
 func TestRealMoneyAtOKXNeedsThePermissionForUnverifiedExchanges(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
-		address := serveOKX(t, okxserver.DefaultConfig(), sim.DefaultConfig(simulatedInfo(t, "XRPUSDT")))
+		address := serveOKX(t, okxserver.DefaultConfig(), sim.DefaultConfig(exchangetest.RealMarket(t, "XRPUSDT")))
 		socket := "ws" + strings.TrimPrefix(address, "http")
 		n := startNode(t, func(c *node.Config) {
 			c.Exchange, c.RESTURL = "okx-eea", address

@@ -11,6 +11,7 @@ import (
 
 	"hedgehog/exchange"
 	"hedgehog/exchange/decimal"
+	"hedgehog/exchange/exchangetest"
 	"hedgehog/exchange/sim"
 	"hedgehog/node"
 	"hedgehog/node/api"
@@ -52,7 +53,7 @@ func TestFillsOfALostOwnerReachANewNode(t *testing.T) {
 			inVirtualTime(t, func(t *testing.T) {
 				var mu sync.Mutex
 				var journal, ordered []string
-				config := sim.DefaultConfig(simulatedInfo(t, "XRPUSDT"))
+				config := sim.DefaultConfig(exchangetest.RealMarket(t, "XRPUSDT"))
 				config.OnJournalEntry = func(e sim.JournalEntry) {
 					mu.Lock()
 					defer mu.Unlock()
@@ -119,7 +120,7 @@ func TestCandlesOfEveryLengthAreCompleteAfterMovesAndAFailover(t *testing.T) {
 		day := time.Now().Truncate(24 * time.Hour)
 		midnight := day.Add(24 * time.Hour)
 		time.Sleep(time.Until(midnight) - 40*time.Second)
-		m := serveExchange(t, sim.DefaultConfig(simulatedInfo(t, "XRPUSDT")))
+		m := serveExchange(t, sim.DefaultConfig(exchangetest.RealMarket(t, "XRPUSDT")))
 		c := startCluster(t, m, "n1", "n2", "n3")
 		c.any().mustChange(t, "XRPUSDT", api.Change{Streaming: ptr(true), Aggregating: ptr(true), CollectTrades: ptr(true), CollectOHLC: ptr(true)})
 		var id int64

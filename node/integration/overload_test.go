@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"hedgehog/exchange"
+	"hedgehog/exchange/exchangetest"
 	"hedgehog/exchange/sim"
 	"hedgehog/node"
 	"hedgehog/node/api"
@@ -49,7 +50,7 @@ type overloadRun struct {
 }
 
 func startOverloadRun(t *testing.T) *overloadRun {
-	config := sim.DefaultConfig(simulatedInfo(t, "XRPUSDT", "ETHUSDT"))
+	config := sim.DefaultConfig(exchangetest.RealMarket(t, "XRPUSDT", "ETHUSDT"))
 	config.Journal = filepath.Join(t.TempDir(), "journal")
 	c := &faultyCluster{startClusterWith(t, serveExchange(t, config), func(c *node.Config) { c.Profile = "lan" }), make(map[string]*nodeFaults)}
 	c.dirs["n1"], c.faults["n1"] = t.TempDir(), &nodeFaults{route: newExchangeRoute(networkOf(t))}

@@ -11,6 +11,7 @@ import (
 
 	"hedgehog/exchange"
 	"hedgehog/exchange/decimal"
+	"hedgehog/exchange/exchangetest"
 	"hedgehog/exchange/okx"
 	"hedgehog/exchange/sim"
 	"hedgehog/exchange/sim/okxserver"
@@ -288,7 +289,7 @@ func TestOpenPerpetualExplainsItsStopsAndHowToSwitch(t *testing.T) {
 
 func TestUnsuitableRequestsForPerpetualsAreRefused(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
-		url := servePerpetuals(t, serveExchange(t, sim.DefaultConfig(simulatedInfo(t, "XRPUSDT", "XRPUSDT.P"))).engine)
+		url := servePerpetuals(t, serveExchange(t, sim.DefaultConfig(exchangetest.RealMarket(t, "XRPUSDT", "XRPUSDT.P"))).engine)
 		n := startNodeIn(t, environment(t), func(c *node.Config) { c.Exchange = url; onPaperOKX(c) })
 		change := func(symbol, book, settings string) error {
 			_, err := n.Change(t.Context(), symbol, api.Change{Book: book, Trading: []byte(settings)})

@@ -16,6 +16,7 @@ import (
 
 	"hedgehog/exchange"
 	"hedgehog/exchange/decimal"
+	"hedgehog/exchange/exchangetest"
 	"hedgehog/exchange/sim"
 	"hedgehog/exchange/sim/okxserver"
 	"hedgehog/node"
@@ -46,7 +47,7 @@ func startProblemRun(t *testing.T, p problemCase) *problemRun {
 	if p.perpetuals || p.futures {
 		symbols = append(symbols, "XRPUSDT.P")
 	}
-	config := sim.DefaultConfig(simulatedInfo(t, symbols...))
+	config := sim.DefaultConfig(exchangetest.RealMarket(t, symbols...))
 	config.Journal = filepath.Join(t.TempDir(), "journal")
 	r.journal = config.Journal
 	if p.commission != "" {

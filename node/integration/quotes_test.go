@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"hedgehog/exchange/decimal"
+	"hedgehog/exchange/exchangetest"
 	"hedgehog/exchange/sim"
 	"hedgehog/exchange/sim/okxserver"
 	"hedgehog/node"
@@ -19,7 +20,7 @@ func startAtXPerps(t *testing.T) *testNode {
 	t.Helper()
 	front := okxserver.DefaultConfig()
 	front.QuoteAssets = []string{"USDC"}
-	back := sim.DefaultConfig(simulatedInfo(t, "BTCUSDT.P", "BTCUSDC.P", "ETHUSDC.P"))
+	back := sim.DefaultConfig(exchangetest.RealMarket(t, "BTCUSDT.P", "BTCUSDC.P", "ETHUSDC.P"))
 	back.Balances = map[string]decimal.Decimal{"USDC": decimal.NewFromInt(5000)}
 	address := serveOKX(t, front, back)
 	return startNode(t, func(c *node.Config) { c.Exchange = "okx-futures+" + address })

@@ -15,6 +15,7 @@ import (
 
 	"hedgehog/exchange"
 	"hedgehog/exchange/decimal"
+	"hedgehog/exchange/exchangetest"
 	"hedgehog/exchange/sim"
 	"hedgehog/exchange/sim/okxserver"
 	"hedgehog/node"
@@ -67,7 +68,7 @@ type taxRun struct {
 
 func startTaxRun(t *testing.T, protocol string) *taxRun {
 	r := &taxRun{backups: t.TempDir()}
-	config := sim.DefaultConfig(simulatedInfo(t, "XRPUSDT", "ADAUSDT", "DOGEUSDT", "TRXUSDT"))
+	config := sim.DefaultConfig(exchangetest.RealMarket(t, "XRPUSDT", "ADAUSDT", "DOGEUSDT", "TRXUSDT"))
 	config.KeepOrders, config.KeepFills = keptOrders, keptOrders
 	config.OnJournalEntry = func(e sim.JournalEntry) {
 		if e.Symbol != "TRXUSDT" { // only the user trades that

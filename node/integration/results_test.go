@@ -13,6 +13,7 @@ import (
 
 	"hedgehog/exchange"
 	"hedgehog/exchange/decimal"
+	"hedgehog/exchange/exchangetest"
 	"hedgehog/exchange/sim"
 	"hedgehog/node"
 	"hedgehog/node/api"
@@ -66,7 +67,7 @@ func TestResultsOfABasketEqualTheJournalThroughAFailover(t *testing.T) {
 		symbols, must := []string{"BTCUSDT", "ETHUSDT", "SOLUSDT", "BNBUSDT"}, succeeds(t)
 		var mu sync.Mutex
 		var fills []sim.JournalEntry
-		config := sim.DefaultConfig(simulatedInfo(t, symbols...))
+		config := sim.DefaultConfig(exchangetest.RealMarket(t, symbols...))
 		config.Balances = map[string]decimal.Decimal{"USDT": decimal.New(10_000, 0), "BNB": decimal.New(10, 0)}
 		config.OnJournalEntry = func(e sim.JournalEntry) {
 			mu.Lock()

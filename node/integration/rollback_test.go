@@ -45,7 +45,7 @@ func (a *acceptedOrders) since(from time.Time) []sim.JournalEntry {
 // newJournaledExchange serves an exchange, and checks at the end of the test that it has accepted no order id twice.
 func newJournaledExchange(t *testing.T, symbols ...string) (*testExchange, *acceptedOrders) {
 	t.Helper()
-	orders, config := new(acceptedOrders), sim.DefaultConfig(simulatedInfo(t, symbols...))
+	orders, config := new(acceptedOrders), sim.DefaultConfig(exchangetest.RealMarket(t, symbols...))
 	config.OnJournalEntry = orders.note
 	t.Cleanup(func() {
 		used := make(map[string]bool)

@@ -17,6 +17,7 @@ import (
 	"hedgehog/cluster/gossip"
 	"hedgehog/cluster/peer"
 	"hedgehog/data/collector"
+	"hedgehog/exchange/exchangetest"
 	"hedgehog/exchange/sim"
 	"hedgehog/node"
 	"hedgehog/node/member"
@@ -88,7 +89,7 @@ type site struct {
 
 // startSite starts the nodes n1, n2 and so on with a profile, on an exchange with threeSymbols.
 func startSite(t *testing.T, nodes int, profile string, changes ...func(*site, *node.Config)) *site {
-	config := sim.DefaultConfig(simulatedInfo(t, threeSymbols...))
+	config := sim.DefaultConfig(exchangetest.RealMarket(t, threeSymbols...))
 	config.Journal = filepath.Join(t.TempDir(), "journal")
 	s := &site{routes: make(map[string]*exchangeRoute), healed: make(chan struct{}), random: rand.New(rand.NewPCG(1, 2))}
 	s.testCluster = startClusterWith(t, serveExchange(t, config), func(c *node.Config) {

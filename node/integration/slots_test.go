@@ -12,6 +12,7 @@ import (
 
 	"hedgehog/exchange"
 	"hedgehog/exchange/decimal"
+	"hedgehog/exchange/exchangetest"
 	"hedgehog/exchange/sim"
 	"hedgehog/node"
 	"hedgehog/node/api"
@@ -53,7 +54,7 @@ func TestGivenSymbolsKeepToTheirSlotsThroughAFailover(t *testing.T) {
 		inVirtualTime(t, func(t *testing.T) {
 			var mu sync.Mutex
 			var journal []slotFill
-			config := sim.DefaultConfig(simulatedInfo(t, spot...))
+			config := sim.DefaultConfig(exchangetest.RealMarket(t, spot...))
 			config.OnJournalEntry = func(e sim.JournalEntry) {
 				mu.Lock()
 				defer mu.Unlock()

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"hedgehog/exchange"
+	"hedgehog/exchange/exchangetest"
 	"hedgehog/exchange/sim"
 	"hedgehog/node"
 	"hedgehog/node/api"
@@ -31,7 +32,7 @@ type fallingMarket struct {
 
 func newFallingMarket(t *testing.T) *fallingMarket {
 	m := &fallingMarket{price: 2}
-	config := sim.DefaultConfig(simulatedInfo(t, "XRPUSDT"))
+	config := sim.DefaultConfig(exchangetest.RealMarket(t, "XRPUSDT"))
 	config.OnJournalEntry = m.record
 	m.testExchange = serveExchange(t, config)
 	return m

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"hedgehog/exchange"
+	"hedgehog/exchange/exchangetest"
 	"hedgehog/exchange/sim"
 	"hedgehog/node"
 	"hedgehog/node/api"
@@ -59,7 +60,7 @@ func TestRestartWithoutTheSwapListTradesSpotAndKeepsThePerpetual(t *testing.T) {
 
 func TestBinanceAccountRefusesAListedPerpetual(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
-		market := serveExchange(t, sim.DefaultConfig(simulatedInfo(t, "XRPUSDT", "XRPUSDT.P")))
+		market := serveExchange(t, sim.DefaultConfig(exchangetest.RealMarket(t, "XRPUSDT", "XRPUSDT.P")))
 		n := startNodeIn(t, environment(t), func(c *node.Config) { c.Exchange = market.url })
 		_, err := n.Change(t.Context(), "XRPUSDT.P", api.Change{Trading: []byte(`{"strategy":"trend","budget":"100"}`)})
 		if err == nil || !strings.Contains(err.Error(), "--exchange sim or paper-okx") {

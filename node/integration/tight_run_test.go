@@ -12,6 +12,7 @@ import (
 	"hedgehog/exchange"
 	"hedgehog/exchange/binance"
 	"hedgehog/exchange/decimal"
+	"hedgehog/exchange/exchangetest"
 	"hedgehog/exchange/okx"
 	"hedgehog/exchange/sim"
 	"hedgehog/exchange/sim/line"
@@ -67,7 +68,7 @@ func startTightRun(t *testing.T, v setup, money int64, prices map[string]string)
 			wallet[coin] = decimal.New(v.ownCoins, 0)
 		}
 	}
-	config := sim.DefaultConfig(simulatedInfo(t, symbols...))
+	config := sim.DefaultConfig(exchangetest.RealMarket(t, symbols...))
 	config.Balances = wallet
 	market := serveExchange(t, config)
 	if v.okx {

@@ -9,6 +9,7 @@ import (
 	"hedgehog/exchange"
 	"hedgehog/exchange/binance"
 	"hedgehog/exchange/decimal"
+	"hedgehog/exchange/exchangetest"
 	"hedgehog/exchange/sim"
 	"hedgehog/node"
 )
@@ -17,7 +18,7 @@ import (
 func bidsAfterALoss(t *testing.T, money int64, paper bool) (bids []string, sum decimal.Decimal) {
 	aloneInVirtualTime(t, func(t *testing.T) {
 		wallet := map[string]decimal.Decimal{"USDT": decimal.New(money, 0)}
-		config := sim.DefaultConfig(simulatedInfo(t, "XRPUSDT", "SOLUSDT"))
+		config := sim.DefaultConfig(exchangetest.RealMarket(t, "XRPUSDT", "SOLUSDT"))
 		config.Balances = wallet
 		b := &balancesTest{testExchange: serveExchange(t, config), t: t, symbols: []string{"XRPUSDT"}}
 		b.trade(1, 1e8)

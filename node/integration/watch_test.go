@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"hedgehog/exchange"
+	"hedgehog/exchange/exchangetest"
 	"hedgehog/exchange/sim"
 )
 
@@ -68,16 +69,12 @@ func TestWatchCountsTheTradesOfAFailover(t *testing.T) {
 // random walk, that soon fills a buy order at any price.
 func newFallingExchange(t *testing.T) *testExchange {
 	t.Helper()
-	rules, err := sim.SymbolFor("XRPUSDT")
-	if err != nil {
-		t.Fatal(err)
-	}
-	m, ctx := serveExchange(t, sim.DefaultConfig(sim.InfoFor([]exchange.Symbol{rules}))), t.Context()
+	m, ctx := serveExchange(t, sim.DefaultConfig(exchangetest.RealMarket(t, "XRPUSDT"))), t.Context()
 	var trading sync.WaitGroup
 	trading.Go(func() {
 		for id, tick := int64(1), time.Tick(50*time.Millisecond); ctx.Err() == nil; id++ {
 			price := exchange.Units(5000-2*(id%20)-2*(id/20)) * 1e4
-			trade := exchange.TradeEvent{Symbol: rules.Name, ID: id, Price: price, Quantity: 1e10, TradeTime: exchange.MicrosOf(<-tick)}
+			trade := exchange.TradeEvent{Symbol: "XRPUSDT", ID: id, Price: price, Quantity: 1e10, TradeTime: exchange.MicrosOf(<-tick)}
 			if err := m.engine.Trade(trade); err != nil {
 				t.Error(err)
 				return

@@ -18,10 +18,8 @@ import (
 
 	"hedgehog/cmd/hedgehog/command/commandtest"
 	"hedgehog/cmd/hedgehog/program/programtest"
-	"hedgehog/exchange"
 	"hedgehog/exchange/binance/wire"
 	"hedgehog/exchange/exchangetest"
-	"hedgehog/exchange/sim"
 	"hedgehog/node/web/browsertest"
 )
 
@@ -219,13 +217,9 @@ func TestAGridStartsFromItsForm(t *testing.T) {
 	if testing.Short() {
 		t.Skip("lasts about half a minute")
 	}
-	symbol, err := sim.SymbolFor("BTCUSDT")
-	exchangetest.WidenBand(&symbol) // the stop price is half of the price
-	info, errInfo := wire.MarshalExchangeInfo(sim.InfoFor([]exchange.Symbol{symbol}))
-	if err != nil || errInfo != nil {
-		t.Fatal(err, errInfo)
-	}
-	runOnNewNode(t, "gridstart.mjs", symbol.Name, "--exchange-info", commandtest.WriteFile(t, "info.json", string(info)))
+	info, err := wire.MarshalExchangeInfo(exchangetest.WideMarket(t, "BTCUSDT")) // the stop price is half of the price
+	check(t, err)
+	runOnNewNode(t, "gridstart.mjs", "BTCUSDT", "--exchange-info", commandtest.WriteFile(t, "info.json", string(info)))
 }
 
 // TestDialogsShowEffects changes the settings of held positions in a browser.
