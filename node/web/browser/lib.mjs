@@ -52,7 +52,7 @@ export async function open(browser, { url, size = desktop, look = "light", expec
 /** Returns the accessibility violations that axe finds, as text. */
 export async function faults(page) {
   // The page's Content-Security-Policy blocks injected script elements, but not evaluate.
-  await page.evaluate(axe);
+  if (!(await page.evaluate(() => "axe" in globalThis))) await page.evaluate(axe);
   // axe is not in frames, so it must not ask them.
   const options = { resultTypes: ["violations"], iframes: false };
   const { violations } = await page.evaluate((options) => globalThis.axe.run(document, options), options);

@@ -48,6 +48,9 @@ func Script(ctx context.Context, tb testing.TB, sources, script string, args ...
 	if _, err := os.Stat(filepath.Join(sources, "node_modules", "playwright-core")); err != nil {
 		tb.Skip("the page's modules are not installed: make page-modules")
 	}
+	if _, err := os.ReadDir(filepath.Join(sources, "browser")); err != nil { // then go test repeats the test after a change of a script
+		tb.Fatal(err)
+	}
 	node, err := exec.LookPath("node")
 	if err != nil {
 		tb.Skip("Node.js is not installed")
