@@ -9,7 +9,8 @@ export GOFLAGS := $(BUILD_FLAGS) $(filter-out $(BUILD_FLAGS),$(shell $(GO) env G
 export CGO_ENABLED := 0
 export GO
 
-.PHONY: help help-all build run cluster cluster-kill cluster-start cluster-stop test test-slow test-all lint check nightly page install clean
+.PHONY: help help-all build run cluster cluster-kill cluster-start cluster-stop test test-slow test-all lint verify check nightly page \
+  install clean
 
 HELP = awk -F':.*\#\# ' '/^[a-z-]+:.*\#\# / {printf "  make %-16s %s\n", $$1, $$2}'
 help:
@@ -42,7 +43,7 @@ SLOWEST    = ./node/integration ./cmd/hedgehog/e2e ./node/web
 PACKAGES  ?=
 TESTS     ?=
 # Compilers, linters and tests are faster if they collect garbage less often.
-build test test-slow test-all race race-packages race-0 race-1 race-2 race-3 lint lint-new: export GOGC ?= 400
+build test test-slow test-all race race-packages race-0 race-1 race-2 race-3 lint verify: export GOGC ?= 400
 # Property tests draw the same values each time. RAPID_SEED=0 draws new ones.
 export RAPID_SEED ?= 1
 # With -short, rapid runs a fifth of its checks and half of its steps. These values make up for that.
@@ -62,17 +63,18 @@ test: ## run the quick tests, including a cluster of real processes
 
 test-slow: bin/tools/gotestsum ## run the tests that make test leaves out or shortens
 	slow=$$(.ci/tier slow) && $(GOTESTSUM) -- $(TEST_FLAGS) -exec "'$(CURDIR)/.ci/tier' rest" $(SLOWEST) $$slow
-	$(GO) -C $(GOBINANCE) test -mod=mod -vet=off ./...
 
-test-all: bin/tools/gotestsum ## run all tests, or those in PACKAGES that match TESTS
+test-all: bin/tools/gotestsum $(if $(PACKAGES)$(TESTS),,test-modules) ## run all tests, or those in PACKAGES that match TESTS
 	$(GOTESTSUM) -- $(TEST_FLAGS) $(or $(PACKAGES),$(SLOWEST) ./...)
-	$(GO) -C $(GOBINANCE) test -mod=mod -vet=off ./...
 
-lint: lint-new ## run all linters
-	.ci/lint $(NEW_CHECKS) $(MODULES)
-	$(GO) -C .ci/tools test -vet=off ./...
+lint: bin/tools/lint lint-modules ## run all linters; SINCE=commit: only on what has changed
+	@.ci/lint $(SINCE)
 
-check: format build lint page-check test test-slow race ## check everything that must hold before a commit
+BASE ?= main
+verify: ## check what has changed since BASE (main), within ten minutes
+	@.ci/verify '$(BASE)'
+
+check: format build lint page-check test test-slow test-modules race ## check everything, as CI does
 
 nightly: ## run the long checks, or continue them; BATCH (1) chooses the seeds, and PARTS the parts
 	@.ci/nightly $(BATCH) $(PARTS)

@@ -1,10 +1,10 @@
-# The parts of make check and make nightly, and the measurements. The Makefile includes this file.
+# The parts of make verify, make check and make nightly, and the measurements. The Makefile includes this file.
 
-.PHONY: format lint-new lint-modules vulnerabilities page-modules page-check race race-packages race-0 race-1 race-2 race-3 fuzz \
+.PHONY: format lint-modules test-modules vulnerabilities page-modules page-check race race-packages race-0 race-1 race-2 race-3 fuzz \
   simulate simulate-perpetuals simulate-owner matrix twins tight-money takeover chart-runs released-data seeds seeds-binance seeds-okx seeds-owner seeds-pairs \
   seeds-perpetuals seeds-futures matrix-futures seeds-okx-futures matrix-okx-futures seeds-ladders seeds-okx-ladders matrix-ladders \
   seeds-grids seeds-okx-grids matrix-grids matrix-single seeds-faults mutants soak lasting crash lasting-faults faults failover \
-  bench bench-age bench-cost bench-peers uncalled nightly-parts FORCE
+  bench bench-age bench-cost bench-peers uncalled nightly-parts release-check mixed-seeds FORCE
 
 # go tool ignores -trimpath, and would compile the standard library again.
 bin/tools/gotestsum:   TOOL = gotest.tools/gotestsum
@@ -25,18 +25,16 @@ bin/e2e.test: FORCE
 
 # A module of its own, so that only a test needs go-binance. Its go.mod follows ours by -mod=mod.
 GOBINANCE := exchange/sim/binanceserver/gobinance
-MODULES   := . $(GOBINANCE)
 
 format: ## list the Go files that need gofmt -w, and fail if there are any
 	@! gofmt -l $$(git ls-files '*.go') | sed 's/$$/: not formatted: run gofmt -w on it/' | grep .
 
-# The analyzers in .ci/tools/lint that apply to new code only.
-NEW_CHECKS := errcheck,errorlint,exhaustive,scannererr,ifcall,linewidth,onefact
-lint-new: bin/tools/lint lint-modules ## run the linters that apply to new Go, TypeScript and shell code
-	.ci/lint-new $(NEW_CHECKS) $(MODULES)
-
 lint-modules:
 	@$(GO) -C $(GOBINANCE) list -mod=mod -test -deps ./... >/dev/null
+
+test-modules: ## run the tests of the other Go modules: the checks' own, and that with go-binance
+	$(GO) -C .ci/tools test -vet=off ./...
+	$(GO) -C $(GOBINANCE) test -mod=mod -vet=off ./...
 
 VULNDB          ?= https://vuln.go.dev
 VULNDB_REQUIRED ?= false
@@ -54,7 +52,7 @@ page-check: ## test the page's sources, and check that the built page is current
 
 race race-packages race-0 race-1 race-2 race-3: bin/tools/gotestsum
 race: ## run the short tests of the cluster, the bus and trading with the race detector, or those of PACKAGES
-	.ci/race '$(or $(PACKAGES),./cluster ./data/bus ./node/trading)' $(GOTESTSUM) --
+	.ci/race '$(or $(PACKAGES),./cluster ./data/bus ./node/trading)' $(GOTESTSUM) -- -run '$(TESTS)'
 
 # Other modules are left out, and so are the tests of the whole program, whose nodes do what those of ./node/integration do.
 CONCURRENT = git grep -lE '^[[:space:]]*go [a-z]|\.Go\(' -- '*.go' ':!.ci' ':!$(GOBINANCE)' ':!node/integration' ':!node/simulation' \
@@ -77,12 +75,15 @@ OKX     ?= false
 PROTOCOL = $(if $(filter true,$(OKX)),okx,binance)
 LASTING ?= false
 SIGNALS ?= false
-simulate simulate-perpetuals simulate-owner matrix: bin/simulation.test
+simulate simulate-perpetuals simulate-owner mixed-seeds matrix: bin/simulation.test
 simulate: ## run clusters in the simulation, of the seeds FROM (1) to SEEDS (300); OKX=true: in OKX's protocol; LASTING=true: with faults that stay; SIGNALS=true: with signals; DISTANCE=350ms: with that round trip to the exchange
 	$(SIMULATE) -protocol $(PROTOCOL) -lasting=$(LASTING) -signals=$(SIGNALS) -from $(FROM) -seeds $(SEEDS)
 ifneq ($(SIGNALS),true)
 	$(SIMULATE) -protocol $(PROTOCOL) -lasting=$(LASTING) -busy -seeds $$(($(SEEDS) / 5))
 endif
+
+mixed-seeds: ## run seeds of many kinds for 90 seconds, as make verify does
+	@.ci/mixed-seeds 90
 
 OWNER ?= 100
 PATIENT ?= 40
@@ -111,13 +112,19 @@ matrix: ## test every protection under every fault, in both protocols, and some 
 SEED_PARTS := seeds-binance seeds-okx seeds-owner seeds-pairs seeds-perpetuals seeds-futures matrix-futures \
   seeds-okx-futures matrix-okx-futures seeds-ladders seeds-okx-ladders matrix-ladders seeds-grids seeds-okx-grids matrix-grids \
   matrix-single seeds-faults
-PARTS      := race-packages race-0 race-1 race-2 race-3 fuzz mutants uncalled twins tight-money takeover chart-runs matrix $(SEED_PARTS) faults lasting-faults \
-  released-data upgrade-check package-check systemd-check image-check vulnerabilities
-nightly-parts: ## list the parts of make nightly
+NIGHTLY_PARTS := race-packages race-0 race-1 race-2 race-3 fuzz twins tight-money takeover chart-runs matrix $(SEED_PARTS) \
+  faults lasting-faults released-data vulnerabilities
+# These run before a release, and if their own files have changed since BASE.
+RELEASE_PARTS := mutants uncalled upgrade-check package-check systemd-check image-check
+PARTS          = $(NIGHTLY_PARTS) $(if $(filter true,$(FOR_RELEASE)),$(RELEASE_PARTS),$(shell .ci/release-parts '$(BASE)'))
+nightly-parts: ## list the parts of make nightly; FOR_RELEASE=true: those of make release-check
 	@echo $(PARTS)
 
+release-check: FOR_RELEASE = true
+release-check: nightly ## run make nightly with mutants, uncalled, upgrades and packaging
+
 released-data: ## trade on with the recorded data of every release, and after 10,000 orders since a backup; make check has less
-	$(GO) test -count=1 -vet=off ./node/integration -run '^TestReleased' -all-releases
+	$(GO) test -count=1 -vet=off -timeout 30m ./node/integration -run '^TestReleased' -all-releases
 	$(GO) test -count=1 -vet=off -timeout 30m ./node/integration -run '^TestRestoredGridCatchesUp' -later-orders 10000
 
 chart-runs: ## send a cluster every run of up to three orders of a chart, in every order of arrival; make check has 20

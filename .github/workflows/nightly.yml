@@ -3,7 +3,11 @@ on:
   schedule:
     - cron: "17 2 * * *"
   workflow_dispatch:
-  workflow_call: # by a release
+  workflow_call:
+    inputs:
+      release:
+        description: Run the parts of make release-check
+        type: boolean
 permissions:
   contents: read
 jobs:
@@ -14,9 +18,13 @@ jobs:
       parts: ${{ steps.list.outputs.parts }}
     steps:
       - uses: actions/checkout@v5
+        with:
+          fetch-depth: 0 # for the changes since the last night
       - id: list
         shell: bash
-        run: make --silent nightly-parts | jq --raw-input --raw-output '"parts=\(split(" "))"' >>"$GITHUB_OUTPUT"
+        run: >
+          make --silent nightly-parts FOR_RELEASE=${{ inputs.release == true }} BASE="$(git rev-list -1 --before='25 hours ago' HEAD)" |
+          jq --raw-input --raw-output '"parts=\(split(" "))"' >>"$GITHUB_OUTPUT"
   part:
     name: ${{ matrix.part }}
     needs: list

@@ -7,6 +7,8 @@ permissions:
 jobs:
   nightly:
     uses: ./.github/workflows/nightly.yml
+    with:
+      release: true
   release:
     needs: nightly
     runs-on: ubuntu-latest

@@ -1,4 +1,4 @@
-// Lint is staticcheck with more analyzers: those of go vet, and others that make lint-new applies to new code only.
+// Lint is staticcheck with more analyzers: those of go vet, and others that .ci/lint applies to new code only.
 // One program loads each package once, and keeps the findings of all analyzers in one cache.
 package main
 
@@ -8,7 +8,7 @@ import (
 
 	"codeberg.org/polyfloyd/go-errorlint/errorlint"
 	"github.com/kisielk/errcheck/errcheck"
-	"github.com/nishanths/exhaustive"
+	"github.com/nishanths/exhaustive/passes/exhaustive"
 	"golang.org/x/tools/go/analysis"
 	"golang.org/x/tools/go/analysis/suite/vet"
 	"honnef.co/go/tools/analysis/lint"
