@@ -182,7 +182,8 @@ func TestNewParameterIsRefusedUntilTheClusterIsUpgraded(t *testing.T) {
 		writeFile(t, r.backups, "") // without a backup, the version stays that of the last release
 		r.start("n1")
 		r.await("WARNING: backup n1", time.Now().Add(time.Minute))
-		change := api.BasketChange{Symbols: []string{"XRP"}, Trading: []byte(`{"strategy":"dca","budget":"1000","params":{"trail":"0.002"}}`)}
+		const trailing = `{"strategy":"dca","budget":"1000","params":{"trail":"0.002"}}`
+		change := api.BasketChange{Symbols: []string{"XRP"}, Trading: []byte(trailing)}
 		_, err := r.nodes["n1"].StartBasket(t.Context(), "deals", change)
 		all := orFail(r.nodes["n1"].Baskets(t.Context()))(t)
 		if err == nil || !strings.Contains(err.Error(), "upgrade") || len(all) > 0 {

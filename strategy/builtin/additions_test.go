@@ -19,7 +19,8 @@ var knownToOldest = map[string]string{
 	"naive":      "chunks buy_down_interval profit_target rebuy_interval min_distance",
 	"reversion":  "minutes period buy_below sell_above",
 	"trend":      "minutes fast slow",
-	"":           "stop_loss trailing_stop trailing_from take_profit max_age pause buy_timeout max_losses loss_window loss_pause stop_price take_profit_price",
+	"": "stop_loss trailing_stop trailing_from take_profit max_age pause buy_timeout " +
+		"max_losses loss_window loss_pause stop_price take_profit_price",
 }
 
 func TestAdditionsAreWhatThePreviousReleaseLacks(t *testing.T) {
