@@ -5,6 +5,7 @@ import (
 	"bytes"
 	"context"
 	"net/http/httptest"
+	"os"
 	"testing"
 	"time"
 
@@ -32,6 +33,9 @@ func showRareStates(t *testing.T, half string) {
 	ctx, cancel := context.WithTimeout(t.Context(), 18*time.Minute)
 	defer cancel()
 	command := browsertest.Script(ctx, t, ".", "states.mjs", server.URL+"/", half)
+	if views := os.Getenv("STATE_VIEWS"); views != "" { // make verify names those that a change concerns
+		command.Env = append(command.Env, "VIEWS="+views)
+	}
 	output, err := command.CombinedOutput()
 	for lines := bufio.NewScanner(bytes.NewReader(output)); lines.Scan(); {
 		t.Log(lines.Text())

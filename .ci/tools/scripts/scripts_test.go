@@ -84,7 +84,7 @@ func (r repository) wantMade(want ...string) {
 // makefile logs each target. If events/TARGET exists, these are the events of its tests, and it fails if one of them is a failure.
 const makefile = `Makefile: ;
 %:
-	@echo '$(strip $@ $(PACKAGES) $(TESTS))' >>"$$LOG"
+	@echo '$(strip $@ $(PACKAGES) $(TESTS) $(if $(TESTS),$(STATE_VIEWS)))' >>"$$LOG"
 	@[ ! -e events/$@ ] || { cp events/$@ "$$GOTESTSUM_JSONFILE" && ! grep -q '"fail"' events/$@; }
 `
 
@@ -144,7 +144,7 @@ func newProject(t *testing.T) repository {
 	files := map[string]string{
 		"Makefile": makefile, ".ci/related.tsv": "node/rules\tnode/integration\tbasket*\n", "docs/a.md": "a\n",
 		"node/rules/rule.go": "a\nb\nc\n", "node/rules/rule_test.go": testFile("TestRule"), "node/rules/testdata/x.go": "x\n",
-		"node/integration/baskets_test.go": testFile("TestBasket"),
+		"node/integration/baskets_test.go": testFile("TestBasket"), "node/web/browser_test.go": testFile("TestStates"),
 	}
 	for _, letter := range "ABCDEFGH" {
 		files["node/integration/other"+string(letter)+"_test.go"] = testFile("TestOther" + string(letter))
@@ -165,7 +165,8 @@ func TestVerifyChoosesWhatAChangeConcerns(t *testing.T) {
 		{"test of a package", "node/rules/rule_test.go", testFile("TestOther"), []string{whole}},
 		{"new test of a suite", "node/integration/new_test.go", testFile("TestNew"), []string{"test-all ./node/integration ^(TestNew)$"}},
 		{"helper of a suite", "node/integration/help_test.go", "help\n", []string{"test-all ./node/integration ^()$"}},
-		{"page", "docs/a.md", "b\n", nil},
+		{"view", "node/web/browser/states/why.mjs", "a\n", []string{"page-check", "test-all ./node/web ^(TestStates)$ why"}},
+		{"manual", "docs/a.md", "b\n", nil},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			r := newProject(t)
