@@ -4,6 +4,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"hedgehog/node/api"
 )
 
 func changesManual(route, fields string) apiCall {
@@ -51,4 +53,17 @@ func TestUserSellsAPartAndMovesTheStop(t *testing.T) {
 			})
 		})
 	}
+}
+
+// position close --quantity reads the position before it sells a part.
+func TestPositionIsFoundInAnotherSpellingOfItsSymbol(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		r := newFarRun(t, "okx", 1, 1).start()
+		r.send("POST /orders", `{"symbol":FIRST,"side":"BUY","quantity":"10"}`)
+		time.Sleep(5 * time.Second)
+		p, err := r.Position(t.Context(), api.PositionRequest{Symbol: "CAAXUSDT", Book: "manual"})
+		if err != nil || p == nil || p.Symbol != "CAAX-USDT" {
+			t.Errorf("position %+v, error %v; want that in CAAX-USDT", p, err)
+		}
+	})
 }
