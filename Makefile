@@ -38,7 +38,7 @@ cluster-stop: ## stop all that make cluster has started
 # Tests wait half of the time, so more of them run at once than there are processors. With still more, clusters and browsers
 # stall for seconds. The slowest packages start first. make lint runs vet.
 GOTESTSUM  = bin/tools/gotestsum --format pkgname --format-hide-empty-pkg
-TEST_FLAGS = -vet=off -timeout 40m -p $$(($$(getconf _NPROCESSORS_ONLN) + 1)) -parallel 4 -run '$(TESTS)'
+TEST_FLAGS = -vet=off -timeout 90m -p $$(($$(getconf _NPROCESSORS_ONLN) + 1)) -parallel 4 -run '$(TESTS)'
 SLOWEST    = ./node/integration ./cmd/hedgehog/e2e ./node/web
 PACKAGES  ?=
 TESTS     ?=

@@ -137,6 +137,7 @@ func checkArchived(t *testing.T, dir string, tables ...string) {
 
 // Each stride visits all seven venues and returns to the first, so six strides make all 42 switches.
 func TestNewAccountInheritsNothing(t *testing.T) {
+	parallelIfThreads(t)
 	for stride := 1; stride < len(venues); stride++ {
 		t.Run(venues[stride].name, func(t *testing.T) {
 			inVirtualTime(t, func(t *testing.T) {

@@ -7,6 +7,7 @@ import (
 	"regexp"
 	"strconv"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 )
@@ -86,14 +87,21 @@ var variable = []struct{ pattern, replacement string }{
 	{`(?m)^(hedgehog_[a-z_]+({.*})?) \S+$`, `$1`}, // values of metrics
 }
 
+var variablePatterns = sync.OnceValue(func() (compiled []*regexp.Regexp) {
+	for _, v := range variable {
+		compiled = append(compiled, regexp.MustCompile(v.pattern))
+	}
+	return compiled
+})
+
 // times matches fields with microseconds of the first days of 2000, when virtual time begins.
 var times = regexp.MustCompile(`":94[67]\d{12}\b`)
 
 // withoutRun returns the text of an answer without what differs between runs. Of times it keeps only the minutes,
 // so that one more round trip to the exchange does not change every later answer.
 func withoutRun(text string) string {
-	for _, v := range variable {
-		text = regexp.MustCompile(v.pattern).ReplaceAllString(text, v.replacement)
+	for i, pattern := range variablePatterns() {
+		text = pattern.ReplaceAllString(text, variable[i].replacement)
 	}
 	return times.ReplaceAllStringFunc(text, func(found string) string {
 		us, _ := strconv.ParseInt(found[2:], 10, 64)

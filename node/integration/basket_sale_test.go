@@ -22,6 +22,7 @@ const (
 )
 
 func TestSaleOfABasketSurvivesAFailover(t *testing.T) {
+	parallelIfThreads(t)
 	for name, tt := range map[string]struct{ protocol, start string }{
 		"basket": {"binance", slottedBasket}, "portfolio": {"binance", twoWeights}, "perpetuals": {"futures", slottedBasket},
 	} {

@@ -34,6 +34,7 @@ func (c *testCluster) damageLog(name string, with []byte) {
 }
 
 func TestOnlyTheNodeWithADamagedLogIsNamedAndRebuilt(t *testing.T) {
+	parallelIfThreads(t)
 	for name, with := range map[string][]byte{"a byte": {'x'}, "a sector": make([]byte, 4096)} {
 		t.Run(name, func(t *testing.T) {
 			inVirtualTime(t, func(t *testing.T) {

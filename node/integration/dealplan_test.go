@@ -360,8 +360,10 @@ func TestPositionSetChangesOnlyItsDeal(t *testing.T) {
 
 // The owner crashes before it has got the request, while it commits or sends the order, or afterwards.
 func TestFundsAreAddedOnceThroughACrash(t *testing.T) {
+	parallelIfThreads(t)
 	for _, delay := range []time.Duration{0, 260 * time.Millisecond, 400 * time.Millisecond, 2 * time.Second} {
 		t.Run(delay.String(), func(t *testing.T) {
+			parallelIfThreads(t)
 			inBothProtocols(t, func(t *testing.T, v setup) {
 				r := startPlainDeal(t, v, "")
 				owner := r.owners()[r.symbol("SOL")]

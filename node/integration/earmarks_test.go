@@ -80,6 +80,7 @@ func buysByHandFor500(r *problemRun) {
 }
 
 func TestShutdownGaveAwayTheMoneyOfSafetyOrders(t *testing.T) {
+	parallelIfThreads(t)
 	limitIs1000 := userSends("PUT /limits", `{"assets":{"USDT":{"budget":"1000"}}}`)
 	restart := steps{nodeStops("n1"), wantMoneyIn(0, false), dcaCannotBuy, nodeStarts("n1"), timePasses(40 * time.Second)}
 	returns := steps{wantMoneyIn(0, false), dcaCanBuy, timePasses(2 * time.Minute), wantMoneyIn(5, false)}

@@ -136,6 +136,7 @@ var (
 )
 
 func TestAnOrderThatTheUserEditsAtTheExchangeReturnsWithAWarning(t *testing.T) {
+	parallelIfThreads(t)
 	type editCase struct {
 		problemCase
 		edits []edit

@@ -232,6 +232,7 @@ func TestGridOfAHundredLevelsIsCompleteSoon(t *testing.T) {
 
 // Orders that waited for a rate limit were already committed, so the next owner waited a minute for them.
 func TestGridIsCompleteSoonAfterAKillAtAnyMoment(t *testing.T) {
+	parallelIfThreads(t)
 	const interval = 10 * time.Second // of Binance's order limit; the first orders are due shortly before its end
 	for protocol, last := range map[string]time.Duration{"binance-limits": 3 * time.Second, "okx": 9 * time.Second} {
 		for nodes, step := range map[int]time.Duration{1: 430 * time.Millisecond, 3: 870 * time.Millisecond} {
